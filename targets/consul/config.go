@@ -12,25 +12,46 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
+	"github.com/sunder-dev/sunder/targets/internal/forms"
 )
 
-// readConfig reads files in HCL or JSON, and directories of them, and merges them in order. Consul itself refuses
-// unknown settings.
-func readConfig(paths ...string) (deploy.Tree, error) {
-	given := deploy.Tree{}
-	var problems []error
+// readFiles reads files, and directories of them, in Consul's order.
+func readFiles(paths ...string) (files []forms.File, problems []error) {
 	for _, path := range paths {
-		files, err := configFiles(path)
+		names, err := configFiles(path)
 		problems = append(problems, err)
-		for _, file := range files {
-			text, err := yamlfile.Read(file) // any text that users edit
+		for _, name := range names {
+			text, err := yamlfile.Read(name) // any text that users edit
 			problems = append(problems, err)
-			one, err := parseConfig(strings.TrimPrefix(string(text), "\ufeff"))
-			if err != nil {
-				problems = append(problems, fmt.Errorf("%s: %w", file, err))
-			}
-			overlay(given, one, false)
+			files = append(files, forms.File{Name: name, Text: string(text)})
 		}
+	}
+	return files, problems
+}
+
+// parseFile returns the settings of a file, each in one spelling.
+func parseFile(f forms.File) (deploy.Tree, error) {
+	text := strings.TrimPrefix(f.Text, "\ufeff")
+	if filepath.Ext(f.Name) == ".json" && !strings.HasPrefix(strings.TrimSpace(text), "{") {
+		return nil, fmt.Errorf("%s: Consul reads a file with this name as JSON, but it has no JSON object", f.Name)
+	}
+	parsed, err := parseConfig(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Name, err)
+	}
+	one := deploy.Tree{}
+	overlay(one, parsed, false)
+	return one, nil
+}
+
+// readConfig reads files in HCL or JSON, and directories of them, and merges them in order.
+func readConfig(paths ...string) (deploy.Tree, error) {
+	files, problems := readFiles(paths...)
+	given := deploy.Tree{}
+	for _, f := range files {
+		one, err := parseFile(f)
+		problems = append(problems, err)
+		overlay(given, one, false)
 	}
 	return given, deploy.Join(problems)
 }
@@ -113,7 +134,7 @@ func checkConfig(given deploy.Tree, auth bool) error {
 	refuse(given.Text("server") == "false", "server: this is the file of a client agent; use that of a server")
 	refuse(https && firstOf(given, "tls.https.cert_file", "tls.defaults.cert_file", "cert_file") == "",
 		"ports.https: it needs cert_file")
-	refuse(!https && given.Get("tls.https") != nil,
+	refuse(given.Get("ports.https") == nil && given.Get("tls.https") != nil,
 		"tls.https: Consul would ignore it and serve plain HTTP, because ports.https is not set")
 	refuse(given.Get("acl") != nil && acls != "true" && acls != "false",
 		"acl: Consul would ignore it, because acl.enabled is not set")
@@ -121,7 +142,7 @@ func checkConfig(given deploy.Tree, auth bool) error {
 	for _, path := range given.Paths() {
 		refuse(given.Get(path) == nil && !dropped.Has(path), path+": a key has a dot; write a block")
 	}
-	return deploy.Join(problems)
+	return deploy.Join(append(problems, checkLeftOut(given)...))
 }
 
 func firstOf(t deploy.Tree, paths ...string) string {
@@ -138,6 +159,11 @@ func servesHTTPS(t deploy.Tree) bool {
 	return port > 0
 }
 
+// ignoresHTTPS reports whether a setting is about HTTPS, which the configuration turns off.
+func ignoresHTTPS(given deploy.Tree, path string) bool {
+	return strings.HasPrefix(path, "tls.https.") && !servesHTTPS(given)
+}
+
 // withOwnFiles returns a user's settings with the certificates of the run, and without those that are dropped. It
 // leaves no section empty, because Consul refuses some empty ones, such as a service.
 func withOwnFiles(given deploy.Tree, dataDir string) deploy.Tree {
@@ -148,8 +174,8 @@ func withOwnFiles(given deploy.Tree, dataDir string) deploy.Tree {
 	for _, path := range given.Paths() {
 		section, key := path[:strings.LastIndex(path, ".")+1], path[strings.LastIndex(path, ".")+1:]
 		switch {
-		case dropped.Has(path):
-		case files[key] != "":
+		case dropped.Has(path), ignoresHTTPS(given, path):
+		case files[key] != "" && given.Text(path) != "":
 			used.Add(section+strings.Replace(key, "ca_path", "ca_file", 1), dataDir+"/"+files[key])
 		default:
 			used.Add(path, given.Get(path))

@@ -12,18 +12,19 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/internal/deploy"
+	"github.com/sunder-dev/sunder/targets/internal/forms"
 )
 
 func deployedWith(t *testing.T, o deploy.Options, config string) (*Target, error) {
 	o.Files = []string{filepath.Join(t.TempDir(), "server.hcl")}
 	require.NoError(t, os.WriteFile(o.Files[0], []byte(config), 0o600))
-	target := &Target{}
+	target := &Target{version: DefaultVersion}
 	return target, target.deploy(o)
 }
 
 func TestAConfigurationKeepsAllButAddressesPathsAndSecrets(t *testing.T) {
 	const hcl = `retry_join = ["a.example"]
-encrypt = "users-secret"
+encrypt = "users+secret+AAAAAAAAA=="
 ports { https = 8501 }
 performance { raft_multiplier = 3 }
 tls { defaults { ca_path = "/etc/ca" cert_file = "/etc/a.pem" key_file = "/etc/a.key" } }
@@ -31,24 +32,24 @@ acl { enabled = true tokens { agent = "users-secret" } }
 telemetry { statsd_address = "b.example:8125" }
 watches = [{ type = "nodes" args = ["/etc/notify"] }]
 `
-	const asJSON = `{"retry_join": ["a.example"], "encrypt": "users-secret", "ports": {"https": 8501},
+	const asJSON = `{"retry_join": ["a.example"], "encrypt": "users+secret+AAAAAAAAA==", "ports": {"https": 8501},
 		"performance": {"raft_multiplier": 3}, "acl": {"enabled": true, "tokens": {"agent": "users-secret"}},
 		"tls": {"defaults": {"ca_path": "/etc/ca", "cert_file": "/etc/a.pem", "key_file": "/etc/a.key"}}}`
 	for _, text := range []string{hcl, asJSON, "\ufeff" + strings.ReplaceAll(hcl, "\n", "\r\n")} {
 		target, err := deployedWith(t, deploy.Options{}, text)
 		require.NoError(t, err)
 		files := target.deployed(node.Spec{DataDir: "data"}, "192.0.2.1").Files
-		require.NotRegexp(t, `example|/etc/|users-secret`, files[configFile])
+		require.NotRegexp(t, `example|/etc/|users.secret`, files[configFile])
 		require.Contains(t, files[configFile], `"ca_file": "data/`+deploy.CAFile)
 		require.Contains(t, files[configFile], target.access.Secret)
 		require.NotNil(t, target.access.TLS)
 		require.Subset(t, target.Settings(), []history.Setting{
-			{Name: "performance.raft_multiplier", Value: "3", Source: history.FromFile},
-			{Name: "retry_join", Source: history.Removed},
+			{Name: "performance.raft_multiplier", Value: "3", Source: history.FromFile, Unverified: true},
+			{Name: "retry_join", Source: history.FromSunder, Reason: deploy.ReasonPlace},
 		})
 		reported, err := json.Marshal(target.Settings())
 		require.NoError(t, err)
-		for _, secret := range []string{"users-secret", target.access.Secret, target.gossipKey} {
+		for _, secret := range []string{"users-secret", "users+secret", target.access.Secret, target.gossipKey} {
 			require.NotContains(t, string(reported), secret)
 		}
 	}
@@ -75,5 +76,129 @@ func TestUnsupportedUpgradesAreWarnedOf(t *testing.T) {
 		target := &Target{version: "v1.18.2", Others: []string{other}}
 		require.Equal(t, want == "", len(target.Warnings()) == 0, other)
 		require.Contains(t, strings.Join(target.Warnings(), ""), want)
+	}
+}
+
+func TestMistakesInSettingsThatServersDoNotGet(t *testing.T) {
+	for config, want := range map[string]string{
+		`bootstrap_expected = 3`:                 "bootstrap_expected: Consul has no such key",
+		`services = [{name = "a" prot = 80}]`:    "services.prot: Consul has no such key",
+		`service { check { interval = 10 } }`:    "service.check.interval: expected a text",
+		`service { port = 80 }`:                  "each service has a name",
+		`retry_join = "a"`:                       "expected a list",
+		`encrypt = "users-secret"`:               "a key from consul keygen",
+		`bind_addr = "a.example"`:                "one IP address",
+		`log_level = "verbose"`:                  "one of trace",
+		"bootstrap = true\nbootstrap_expect = 3": "0 if bootstrap is true",
+		`ports { http = 8600 }`:                  "also the port dns",
+	} {
+		_, err := deployedWith(t, deploy.Options{}, config)
+		require.ErrorContains(t, err, want, config)
+		require.NotContains(t, err.Error(), "users-secret")
+	}
+}
+
+// Another release may have other keys. Its servers get those that cannot lead out of the run.
+func TestUnknownKeysOfAnotherRelease(t *testing.T) {
+	for config, passes := range map[string]bool{`new_limit = 5`: true, `new_store = "/var/lib/a"`: false, `new_port = 80`: false, `bootstrap_new = 1`: false} {
+		one, err := parseFile(forms.File{Text: config})
+		require.NoError(t, err)
+		problems := checkKeys("file", one, []string{"v1.99.0"})
+		require.Equal(t, passes, len(problems) == 0, config)
+	}
+}
+
+func TestOldAndSwitchedOffSettings(t *testing.T) {
+	target, err := deployedWith(t, deploy.Options{Auth: true}, `acl_datacenter = "dc1"
+acl_default_policy = "deny"
+ports { https = -1 }
+tls { https { verify_incoming = false } }
+telemetry { disable_hostname = true }`)
+	require.NoError(t, err)
+	require.NotEmpty(t, target.access.Secret)
+	require.Subset(t, target.Settings(), []history.Setting{
+		{Name: "acl.enabled", Value: "true", Source: history.FromFile, Unverified: true},
+		{Name: "telemetry.disable_hostname", Value: "true", Source: history.FromFile, Unverified: true},
+		{Name: "tls.https.verify_incoming", Source: history.Removed, Reason: "HTTPS is off"},
+	})
+}
+
+const chart = `apiVersion: v1
+kind: ConfigMap
+metadata: {name: config}
+data:
+  server.json: '{"server": true, "bootstrap_expect": 3, "datacenter": "west", "bind_addr": "0.0.0.0"}'
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: extra}
+data:
+  values.json: '{"performance": {"raft_multiplier": 2}}'
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: server}
+spec:
+  template:
+    spec:
+      volumes:
+      - {name: config, configMap: {name: config}}
+      - {name: extra, configMap: {name: extra}}
+      containers:
+      - name: consul
+        env:
+        - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+        - {name: KEY, valueFrom: {secretKeyRef: {name: gossip, key: key}}}
+        - {name: TOKEN, valueFrom: {secretKeyRef: {name: acl, key: token}}}
+        volumeMounts:
+        - {name: config, mountPath: /consul/config}
+        - {name: extra, mountPath: /consul/tmp/extra-config}
+        command:
+        - /bin/sh
+        - -ec
+        - |
+          cp /consul/tmp/extra-config/values.json /consul/extra-config/
+          exec /usr/local/bin/docker-entrypoint.sh consul agent -advertise="${IP}" -encrypt="${KEY}" \
+            -config-dir=/consul/config -config-dir=/consul/extra-config -datacenter east -ui \
+            -hcl="acl { enabled = true tokens { initial_management = \"${TOKEN}\" } }" MORE
+`
+
+func TestAChartsCommandAndFiles(t *testing.T) {
+	read := func(more string) (*Target, error) {
+		path := filepath.Join(t.TempDir(), "chart.yaml")
+		require.NoError(t, os.WriteFile(path, []byte(strings.Replace(chart, "MORE", more, 1)), 0o600))
+		target := &Target{version: DefaultVersion}
+		return target, target.deploy(deploy.Options{Files: []string{path}})
+	}
+	target, err := read("")
+	require.NoError(t, err)
+	spec := target.deployed(node.Spec{DataDir: "data"}, "192.0.2.1")
+	require.Equal(t, []string{"-config-file=data/" + configFile, "-datacenter=east", "-ui=true"}, spec.Command)
+	require.Contains(t, spec.Files[configFile], `"raft_multiplier": 2`)
+	require.NotRegexp(t, "west|advertise|"+forms.Placeholder, spec.Files[configFile])
+	require.NotEmpty(t, target.gossipKey)
+	require.NotEmpty(t, target.access.Secret)
+
+	for more, want := range map[string]string{
+		"-ui true":           "is not a flag",
+		"-bootstrap-expct=3": "no such flag",
+		"-retry-max=many":    "of the type number",
+		`-domain="${IP}"`:    "domain: the files do not determine its value",
+		"-dev":               "development mode",
+	} {
+		_, err := read(more)
+		require.ErrorContains(t, err, want, more)
+	}
+}
+
+func TestRejectionsAreRecognized(t *testing.T) {
+	target, err := deployedWith(t, deploy.Options{}, "server = true")
+	require.NoError(t, err)
+	for line, want := range map[string]bool{
+		"==> performance.raft_multiplier cannot be 11": true, "\t* invalid config key a": true,
+		"==> Starting Consul agent...": false, "==> mkdir a: permission denied": false, `{"@level":"error"}`: false,
+	} {
+		_, ok := target.ParseRejection([]byte(line))
+		require.Equal(t, want, ok, line)
 	}
 }

@@ -188,6 +188,7 @@ var _ interface {
 	target.MembershipChanger
 	target.Operator
 	target.PartHasher
+	target.RejectionParser
 	target.Restorable
 	target.SettingsReporter
 	target.StatusReporter

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
@@ -29,6 +28,7 @@ type deployment struct {
 	// given is the user's file, or what --tls and --auth stand for. It is nil without all three.
 	given         deploy.Tree
 	ownFile       bool
+	user          userConfig // the rest of the user's deployment
 	stockTimeouts bool
 	fromFlags     flagSettings
 	authority     *deploy.Authority // nil without TLS
@@ -61,7 +61,7 @@ func (t *Target) secure(o deploy.Options) (err error) {
 	}
 	t.ownFile = len(o.Files) > 0
 	if t.ownFile {
-		t.given, err = readConfig(o.Files...)
+		t.given, t.user, err = readDeployment(o.Files, append([]string{t.version}, t.Others...))
 		if err == nil {
 			err = checkConfig(t.given, o.Auth)
 		}
@@ -144,6 +144,9 @@ func (t *Target) deployed(spec node.Spec, host string) node.Spec {
 	if t.given != nil || len(t.fromFlags.files) > 0 {
 		used := deploy.Tree{}
 		overlay(used, t.config(spec.DataDir), false)
+		for _, f := range t.user.flags {
+			used = used.With(f.key, nil)
+		}
 		overlay(used, t.fromFlags.files, false)
 		text, _ := json.MarshalIndent(used, "", "  ") // HCL has only what JSON has
 		spec.Files = map[string]string{configFile: string(text)}
@@ -152,7 +155,11 @@ func (t *Target) deployed(spec node.Spec, host string) node.Spec {
 	if t.authority != nil {
 		maps.Copy(spec.Files, t.authority.Files(host))
 	}
+	for _, f := range t.user.flags {
+		spec.Command = append(spec.Command, f.argument)
+	}
 	spec.Command = append(spec.Command, t.passedFlags()...)
+	spec.Env = append(spec.Env, t.user.env...)
 	return spec
 }
 
@@ -167,16 +174,6 @@ func (t *Target) effective() deploy.Tree {
 		overlay(used, source, false)
 	}
 	return used
-}
-
-// Settings implements [target.SettingsReporter].
-func (t *Target) Settings() []history.Setting {
-	if !t.ownFile {
-		return nil
-	}
-	return deploy.Compare(t.given, t.config("DATA"), func(path string) bool {
-		return path == "encrypt" || strings.HasPrefix(path, "acl.tokens.")
-	})
 }
 
 // Unchecked implements [target.UncheckedReporter].

@@ -17,12 +17,15 @@ var (
 		start_join* tagged_addresses telemetry.*_addr* telemetry.circonus* ui_config.dir ui_config.metrics* ui_dir
 		unix_sockets watches
 		advertise advertise-wan bind client join join-wan node syslog *-port serf-*-bind`))
+	// overridden are the keys that Consul reads, and then replaces with values of its own.
+	overridden = deploy.Filter(strings.Fields(`ae_interval build_date check_deregister_interval_min check_reap_interval
+		connect.test_* consul peering.test_* revision segment_limit segment_name_limit sync_coordinate_* version version_*`))
 	// dropped are the settings that are left out of a user's files. Besides those outside, they have secrets, or do not
 	// fit the cluster of a run and its clients.
-	dropped = slices.Concat(outside, strings.Fields(`acl.tokens acl.enable_token_replication acl_agent* acl_datacenter
+	dropped = slices.Concat(outside, overridden, strings.Fields(`acl.tokens acl.enable_token_replication acl_agent* acl_datacenter
 		acl_master_token acl_replication_token acl_token enable_acl_replication bootstrap* encrypt
 		http_config.allow_write_http_from license_path log_json log_level log_rotate* primary_datacenter reporting
-		serf_*_allowed_cidrs snapshot_agent telemetry`))
+		serf_*_allowed_cidrs snapshot_agent`))
 	// notInherited are the variables that link a server to HashiCorp's cloud or to the machine's systemd.
 	notInherited = []string{"HCP_*", "CONSUL_HCP_*", "NOTIFY_SOCKET"}
 )

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -51,6 +52,7 @@ func release(version string) int {
 
 // Warnings implements [target.Warner].
 func (t *Target) Warnings() (warnings []string) {
+	warnings = slices.Clone(t.user.warnings)
 	for _, other := range t.Others {
 		switch {
 		case semver.Compare(semver.MajorMinor(other), semver.MajorMinor(t.version)) < 0:

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -174,8 +173,8 @@ func (c *config) decideFlag(i int) (fate, error) {
 		return fate{}, fmt.Errorf("etcd %s has no such flag, and does not start with it%s", lacking[j].name, hint(s))
 	}
 	switch {
-	case s.flag == "" && (mayNamePlace(s) || s.Unknown != ""):
-		return fate{}, errors.New("sunder does not know this flag, and it may name an address or a file; remove it")
+	case s.flag == "" && (deploy.MayNamePlace(s.name, s.Text) || s.Unknown != ""):
+		return fate{}, deploy.ErrUnknown
 	case s.flag == "":
 		return fate{source: history.FromFile, unverified: true}, nil
 	case len(lacking) > 0 && dropped.Has(s.flag): // members would not get it, so they could not judge it
@@ -203,13 +202,10 @@ func (c *config) decideFlag(i int) (fate, error) {
 
 const besideFile = "etcd ignores flags and variables beside its YAML file"
 
-// runtimeVariables configure the Go runtime of a member.
-var runtimeVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT"}
-
 func (c *config) decideVariable(s setting) (fate, error) {
 	isFlag := func(other setting) bool { return other.form == asFlag && other.flag == s.flag }
 	switch {
-	case slices.Contains(runtimeVariables, s.name) && s.Unknown == "" && s.Text != "":
+	case deploy.ConfiguresRuntime(s.name) && s.Unknown == "" && s.Text != "":
 		return fate{source: history.FromFile, unverified: s.name == "GOMEMLIMIT"}, nil
 	case s.flag == "" && s.referenced:
 		return leftOut("only the command or another variable uses it"), nil
@@ -310,17 +306,6 @@ func (c *config) place(s setting) (fate, error) {
 	}
 	unread := slices.ContainsFunc(c.releases, func(r release) bool { return !r.wasRead() })
 	return fate{source: history.FromFile, unverified: unread || isOn && strings.HasSuffix(s.flag, "memory-mlock")}, nil
-}
-
-// A flag that sunder does not know reaches the members only if neither its name nor its value can stand for a place.
-var (
-	placeInName = regexp.MustCompile(`(?i)addr|cluster|config|dir|discover|endpoint|file|host|join|listen|log|path|` +
-		`port|proxy|socket|trac(e|ing)|ur[il]|(^|-)(fd|ip|pid)(-|$)`)
-	plainValue = regexp.MustCompile(`^(?i:true|false|-?\d{1,19}|(\d+(\.\d+)?(ns|us|ms|s|m|h))+)$`)
-)
-
-func mayNamePlace(s setting) bool {
-	return placeInName.MatchString(s.name) || !plainValue.MatchString(s.Text)
 }
 
 // misspelt returns the flag whose name, or whose variable's or key's name, is nearly the given one, or "".

@@ -178,14 +178,12 @@ func (t *Target) setting(name string) string {
 	return t.inherited(name)
 }
 
-var (
-	// flagError matches what Go's flag package and runtime print about a bad argument or variable.
-	flagError = regexp.MustCompile(`^(flag provided but not defined: |flag needs an argument: |bad flag syntax: |` +
-		`invalid (boolean )?value .* for |invalid boolean flag |fatal error: malformed GOMEMLIMIT)`)
-	// machineError matches the failures of a start that the settings do not explain.
-	machineError = regexp.MustCompile(`address already in use|cannot assign|permission denied|no space left|` +
-		`read-only file|input/output error|too many open files|bootstrapped|member/(wal|snap)`)
-)
+// flagError matches what Go's flag package and runtime print about a bad argument or variable.
+var flagError = regexp.MustCompile(`^(flag provided but not defined: |flag needs an argument: |bad flag syntax: |` +
+	`invalid (boolean )?value .* for |invalid boolean flag |fatal error: malformed GOMEMLIMIT)`)
+
+// dataError matches the failures of a start that are about the member's data.
+var dataError = regexp.MustCompile(`bootstrapped|member/(wal|snap)`)
 
 // ParseRejection implements [target.RejectionParser]. Without a user's deployment, a rejection is sunder's mistake.
 func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
@@ -202,5 +200,5 @@ func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
 	}
 	// etcd reports every error of its start as a failed discovery.
 	rejected := said.Msg == "failed to verify flags" || said.Msg == "discovery failed"
-	return said.Error, rejected && !machineError.MatchString(said.Error)
+	return said.Error, rejected && !deploy.IsMachineError(said.Error) && !dataError.MatchString(said.Error)
 }

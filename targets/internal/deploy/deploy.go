@@ -169,3 +169,8 @@ func Compare(given, used Tree, hidden func(path string) bool) (settings []histor
 
 // Encrypted is what a run with TLS between members leaves unchecked.
 const Encrypted = "Raft's rules on the wire, because the members' messages are encrypted"
+
+// ConfiguresRuntime reports whether a variable of a deployment tunes the server's Go runtime. Servers get those.
+func ConfiguresRuntime(variable string) bool {
+	return slices.Contains([]string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT"}, variable)
+}

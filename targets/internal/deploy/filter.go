@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,27 @@ import (
 
 // ErrOutside refuses a setting that could move a node out of its run.
 var ErrOutside = errors.New("it names addresses, files or programs, which must stay within the run; remove it")
+
+// ErrUnknown refuses a setting for which [MayNamePlace] holds.
+var ErrUnknown = errors.New("sunder does not know this setting, and it may name an address or a file; remove it")
+
+var (
+	placeInName = regexp.MustCompile(`(?i)addr|cluster|config|dir|discover|endpoint|file|host|join|listen|log|path|` +
+		`port|proxy|socket|telemetry|trac(e|ing)|ur[il]|(^|[-_.])(fd|ip|pid)([-_.]|$)`)
+	plainValue = regexp.MustCompile(`^(?i:true|false|-?\d{1,19}|(\d+(\.\d+)?(ns|us|ms|s|m|h))+)$`)
+)
+
+// MayNamePlace reports whether a setting that sunder does not know, such as one of a newer release, could lead a node out
+// of its run. Only a boolean, a number or a duration under an innocent name cannot.
+func MayNamePlace(name, value string) bool {
+	return placeInName.MatchString(name) || !plainValue.MatchString(value)
+}
+
+var machineError = regexp.MustCompile(`address already in use|cannot assign|permission denied|no space left|` +
+	`read-only file|input/output error|too many open files|file descriptor limit`)
+
+// IsMachineError reports whether a server's reason not to start is about its machine, and not its settings.
+func IsMachineError(reason string) bool { return machineError.MatchString(reason) }
 
 // A Filter is a set of settings, as patterns for [path.Match]. It applies to keys, flags and variables alike.
 type Filter []string
