@@ -32,7 +32,7 @@ IMAGE = sunder-suite
 BASE = scratch
 SERVERS = etcd
 
-.PHONY: build images servers test race test-integration test-all nightly-tests environments examples race-all sim agree \
+.PHONY: build images servers test race test-integration test-all nightly-tests environments examples race-all sim agree settings \
 	mutations bugs soak fuzz lint api docs release bench bench-process bench-check bench-fleets benchmarks gallery suite-image clean
 
 build: ## the binary, in bin/; static, so that it runs in any container
@@ -86,6 +86,10 @@ sim: ## the simulations of Raft and of suites and searches, over many more seeds
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
 	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
+
+settings: ## generated configurations, given to sunder and to each supported series of etcd and to Consul; SEED=n varies them
+	$(GO) test -tags integration ./targets/etcd -run AgreesWithEtcd -settings.all -settings.cases 500 -settings.seed $(or $(SEED),1) -timeout 60m
+	$(GO) test -tags integration ./targets/consul -run AgreesWithConsul -settings.cases 500 -settings.seed $(or $(SEED),1) -timeout 60m
 
 mutations: ## each checker of a safety property against its oracle, over 100,000 histories; 10,000 planted violations
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
