@@ -44,3 +44,18 @@ func TestTheEnvironmentCannotMoveEtcd(t *testing.T) {
 	require.Contains(t, unwrapped(stderr), "ETCD_CONFIG_FILE, ETCD_WAL_DIR")
 	requireEmptyDir(t, decoy)
 }
+
+// Only the server knows that these values are wrong.
+func TestAServerThatRejectsItsSettingsIsQuoted(t *testing.T) {
+	t.Parallel()
+	for target, c := range map[string]struct{ text, said string }{
+		"etcd":   {"ETCD_NAME=a\nGOMEMLIMIT=1GB\n", "malformed GOMEMLIMIT"},
+		"consul": {"performance { raft_multiplier = 11 }", "raft_multiplier cannot be 11"},
+	} {
+		needNamespaces(t, target)
+		code, _, stderr := typed(t, "run", "-o", t.TempDir(), "--fleet", "netns", "--nodes", "3", "--target", target,
+			"--server-config", writeFile(t, "file", c.text))
+		require.Equal(t, child.Usage, code, stderr)
+		require.Regexp(t, "the server rejects your settings; n. said.*"+c.said, unwrapped(stderr))
+	}
+}

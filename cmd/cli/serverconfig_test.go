@@ -15,16 +15,16 @@ import (
 var configForms = map[string]string{
 	"etcd default-etcd":                 `election-timeout=5000`,
 	"etcd etcd.env":                     `heartbeat-interval=1000.*Warning: election-timeout=5000`,
-	"etcd etcd.service":                 `interval=50ms, election-timeout=2500.*max-wals=7.*snapshot-count=5000.*GOMAXPROCS.*Warning: pre-vote=false`,
-	"etcd etcd.service default-etcd":    `retention=8.*election-timeout=2500`,
+	"etcd etcd.service":                 `GOMAXPROCS=2.*interval=50ms, election-timeout=2500.*max-wals=7.*snapshot-count=5000.*Warning: pre-vote=false`,
+	"etcd etcd.service extra.env":       `retention=8.*election-timeout=2500`,
 	"etcd kubeadm-etcd.yaml":            `client-cert-auth=true.*notify-interval=5s.*Left out: listen-metrics-urls`,
 	"etcd etcd-rsa.yml":                 `cipher-suites=\[TLS_ECDHE_RSA`,
 	"etcd etcd-unsafe.yml":              `Warning: unsafe-no-fsync=true`,
 	"etcd etcd-yes.yaml":                `pre-vote=true`,
 	"etcd etcd-no.yaml":                 `force-new-cluster=false`,
 	"etcd etcd-exponent.yaml":           `quota-backend-bytes=8000000000`,
-	"etcd etcd-leftovers.yaml":          `Left out: proxy, proxy-failure-wait, proxy-read-timeout`,
-	"consul consul.d":                   `acl.enabled=true.*connect.enabled=true.*Left out:.*retry_join`,
+	"etcd etcd-leftovers.yaml":          `Left out: proxy, proxy-failure-wait, proxy-read-timeout \(this version of etcd ignores it\)`,
+	"consul consul.d":                   `acl.enabled=true.*connect.enabled=true.*Set by sunder:.*retry_join.*Left out: addresses.grpc`,
 	"consul consul-a.hcl consul-b.hcl":  `raft_multiplier=8, server=true`,
 	"consul consul-a.hcl autopilot.hcl": `raft_multiplier=1.*Warning: autopilot.cleanup_dead_servers=true`,
 }
@@ -64,13 +64,12 @@ func TestOtherSpellingsOfConfigurations(t *testing.T) {
 	for _, c := range []struct{ target, text, want string }{
 		{"etcd", "Max-Wals: 7\nWAL-Dir: decoy\nhost-whitelist: a", "max-wals=7 .*Left out: host-whitelist, wal-dir"},
 		{"etcd", "\ufeff; it's mine\r\nN=7\r\nexport ETCD_MAX_WALS = \"${N}\" # it's more\r\n", "max-wals=7"},
-		{"etcd", "ETCD_OPTS=\"--wal-dir=decoy \\\n --max-wals=7\"", "max-wals=7 .*Left out: wal-dir"},
+		{"etcd", "ETCD_OPTS=\"--wal-dir=decoy \\\n --max-wals=7\"", "max-wals=7 .*Left out: .*wal-dir"},
 		{"etcd", "[Service]\nEnvironmentFile=" + env + "\nExecStart=/bin/bash -c \"A=$(nproc) /usr/bin/etcd --name=a\"", "max-wals=7"},
 		{"etcd", "kind: Pod\nspec: {containers: [{args: ['--max-wals=$(N)'], env: [{name: N, value: '7'}]}]}", "max-wals=7"},
 		{"etcd", "kind: Pod\nspec: {containers: [{command: [sh, -ec, \"# it's mine\\nmkdir -p a/etcd\\nexec etcd --max-wals=7 >>log 2>&1\\n\"]}]}", "max-wals=7"},
-		{"consul", `{"Retry_Join": ["127.0.9.1"], "node_meta": {"Rack": "a\/b"}}`, "node_meta.Rack=a/b.*Left out: retry_join"},
+		{"consul", `{"Retry_Join": ["127.0.9.1"], "node_meta": {"Rack": "a\/b"}}`, "node_meta.Rack=a/b.*Set by sunder: .*retry_join"},
 		{"consul", `{"Connect": [{"CA_Config": [{"address": "127.0.9.1"}]}]}`, "Left out: connect.ca_config.address"},
-		{"consul", `tokens { agent = "dummy" }`, "From your file: tokens.agent Set"},
 		{"etcd", "[Service]\nExecStart=env ETCD_UNSAFE_NO_FSYNC=true etcd --name a", "Warning: unsafe-no-fsync"},
 		{"etcd", "[Service]\nExecStart=docker run -e ETCD_MAX_WALS=7 --env-file a image etcd", "max-wals=7.*--env-file"},
 		{"etcd", "[Service]\nExecStart=docker run --env=ETCD_WAL_DIR=decoy image sh -c etcd", "Left out: wal-dir"},
@@ -91,13 +90,15 @@ func TestConfigurationErrorsAreCompleteAndQuoteNoValues(t *testing.T) {
 	for _, c := range []struct{ target, text, want string }{
 		{"etcd", string(duplicate), "already defined"},
 		{"etcd", "one: dummy\npre-vote: dummy\ntwo: 2", "one: .*pre-vote: .*two: "},
-		{"etcd", "ETCD_MAX_WALS=dummy\ndummy\nETCD_TYPO=dummy", "file:2: .*file:1: ETCD_MAX_WALS.*file:3: ETCD_TYPO"},
+		{"etcd", "ETCD_MAX_WALS=dummy\ndummy\nETCD_PRE_VOTES=dummy", "file:2: .*file:1: ETCD_MAX_WALS.*file:3: ETCD_PRE_VOTES"},
 		{"etcd", "ETCD_DISCOVERY_PASSWORD=\"dummy\n", "file:1: "},
 		{"etcd", "ETCD_CONFIG_FILE=dummy", "would read only that file"},
 		{"etcd", "# ETCD_NAME=dummy\n", "no settings"},
 		{"etcd", "[Service]\n[a] dummy\n", "systemd unit"},
 		{"etcd", "[Service]\nExecStart=etcd --name=a dummy", "argument 2"},
 		{"consul", "server = true\nencrypt = dummy", "line 2"},
+		{"consul", `tokens { agent = "dummy" }`, "tokens.agent: Consul has no such key"},
+		{"consul", `encrypt = "dummy"`, "consul keygen"},
 		{"consul", `encrypt "dummy"`, "line "},
 		{"consul", "{\n\"encrypt\": dummy}", "line 2"},
 		{"consul", "server = false\nports { https = 1 }", "client agent.*needs cert_file"},
@@ -139,6 +140,7 @@ func TestNoFlagDropsAFile(t *testing.T) {
 	}
 	require.Contains(t, refusedRun(t, configFlags("etcd etcd-yes.yaml etcd-no.yaml")...), "only one YAML file")
 	require.Contains(t, refusedRun(t, configFlags("etcd etcd-yes.yaml etcd.env")...), "beside its YAML file")
+	require.Contains(t, refusedRun(t, configFlags("etcd etcd.service default-etcd")...), "ETCD_NAME: the command has --name too")
 }
 
 func TestCorrectionsOfRunFlags(t *testing.T) {
@@ -159,4 +161,11 @@ func TestRandomSettingsOfAConfiguredRun(t *testing.T) {
 	require.Contains(t, out, "--op-timeout 1s")
 	require.Contains(t, out, "Give --nodes")
 	require.NotContains(t, unwrapped(requireExit(t, child.Valid, append(args, "--nodes=3")...)), "Give --nodes")
+}
+
+func TestADryRunSaysWhatOnlyARunCanTell(t *testing.T) {
+	for version, want := range map[string]bool{"v3.7.5": false, "v3.7.0": true} {
+		out := requireExit(t, child.Valid, "run", "--dry-run", "--target", "etcd@"+version, "--server-config", writeFile(t, "file", "max-wals: 7"))
+		require.Equal(t, want, strings.Contains(unwrapped(out), "Only a run can tell whether the servers accept: max-wals"), version)
+	}
 }

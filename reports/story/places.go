@@ -3,6 +3,7 @@ package story
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,43 +14,52 @@ import (
 // A place is a failpoint, with its file and line if the run recorded them.
 type place struct{ name, source string }
 
-// placesOf returns, by node, the failpoints at which the actions of a fault caught goroutines.
-func placesOf(f history.Fault) map[string][]place {
-	var evidence map[string]json.RawMessage
-	_ = json.Unmarshal(f.Evidence, &evidence) // without evidence, a sentence names no place
+// catches is the evidence of one action about failpoints, by node.
+type catches struct {
+	Held    map[string][]string          `json:"held_at"`
+	Stood   map[string]string            `json:"stood_at"`
+	Sources map[string]map[string]string `json:"failpoint_sources"`
+}
 
-	places := map[string][]place{}
+// actionNumber matches the end of the keys in the evidence of a fault's later actions.
+var actionNumber = regexp.MustCompile(`_\d+$`)
+
+// catchesOf returns that evidence for each action of a fault. Without evidence, a sentence names no place.
+func catchesOf(f history.Fault) (all []catches) {
+	var evidence map[string]json.RawMessage
+	_ = json.Unmarshal(f.Evidence, &evidence)
+	byAction := map[string]map[string]json.RawMessage{}
 	for key, value := range evidence {
-		held := map[string][]string{}
-		action, isHold := strings.CutPrefix(key, "held_at") // the keys of later actions end with their numbers
-		if isHold {
-			_ = json.Unmarshal(value, &held)
-		} else if number, isStop := strings.CutPrefix(key, "stood_at"); isStop {
-			action = number
-			var stood map[string]string
-			_ = json.Unmarshal(value, &stood)
-			for node, name := range stood {
-				held[node] = []string{name}
-			}
+		number := actionNumber.FindString(key)
+		if byAction[number] == nil {
+			byAction[number] = map[string]json.RawMessage{}
 		}
-		var sources map[string]map[string]string
-		_ = json.Unmarshal(evidence["failpoint_sources"+action], &sources)
-		for node, names := range held {
-			for _, name := range names {
-				places[node] = append(places[node], place{name, sources[node][name]})
-			}
+		byAction[number][strings.TrimSuffix(key, number)] = value
+	}
+	for _, fields := range byAction {
+		var c catches
+		text, _ := json.Marshal(fields) // they are valid JSON
+		if json.Unmarshal(text, &c) == nil {
+			all = append(all, c)
 		}
 	}
-	return places
+	return all
 }
 
 // caughtAmong returns those of the nodes that a fault caught at failpoints, and the failpoints.
 func caughtAmong(nodes []string, f history.Fault) (caught []string, places []place) {
-	all := placesOf(f)
+	actions := catchesOf(f)
 	for _, node := range nodes {
-		if len(all[node]) > 0 {
+		before := len(places)
+		for _, c := range actions {
+			for _, name := range append(c.Held[node], c.Stood[node]) {
+				if name != "" {
+					places = append(places, place{name, c.Sources[node][name]})
+				}
+			}
+		}
+		if len(places) > before {
 			caught = append(caught, node)
-			places = append(places, all[node]...)
 		}
 	}
 	return caught, places

@@ -65,29 +65,33 @@ type deploymentReader struct {
 	hasCommand bool
 }
 
-// readDeployment returns the merged settings of the user's files, and refuses what one of the versions would.
-func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
-	r := deploymentReader{fromFlags: deploy.Tree{}}
-	var own, others []string
-	for _, p := range paths {
-		if !isDir(p) && forms.Recognizes(p) {
-			others = append(others, p)
-		} else {
-			own = append(own, p)
-		}
+// agent describes a server to the readers of units, manifests and scripts.
+func agent() forms.Server {
+	return forms.Server{
+		Program:    "consul",
+		Prefix:     "CONSUL_",
+		Subcommand: "agent",
+		PerMember:  deploy.Filter{"advertise*", "bind*", "client*", "*-dir", "*-file", "*join*", "node", "node-id", "*-port"},
+		Identity:   deploy.Filter{"datacenter"},
+		IsSwitch:   isSwitch,
+		IsMember: func(launch forms.Launch) bool {
+			r := deploymentReader{launch: launch}
+			return r.merge(nil, nil).Text("server") == "true"
+		},
 	}
-	if len(others) > 0 {
-		r.launch, r.problems = forms.Read(others, forms.Server{Program: "consul", Prefix: "CONSUL_"})
-		r.leftOut, r.warnings = r.launch.LeftOut, r.launch.Warnings
-		r.readArgs()
-		r.readMounted(len(own) > 0)
-		r.readVariables()
-	}
-	files, problems := readFiles(own...)
-	r.problems = append(r.problems, problems...)
+}
+
+func isSwitch(flag string) bool { return flag == "dev" || typeOf(keyOf(flag)) == "bool" }
+
+// merge returns the settings of the launch, and of the user's own files for Consul.
+func (r *deploymentReader) merge(own []forms.File, versions []string) deploy.Tree {
+	r.fromFlags = deploy.Tree{}
+	r.readArgs()
+	r.readMounted(len(own) > 0)
+	r.readVariables()
 
 	given := deploy.Tree{}
-	for _, f := range slices.Concat(r.files, files) {
+	for _, f := range slices.Concat(r.files, own) {
 		overlay(given, r.parse(f, versions), false)
 	}
 	overlay(given, r.fromFlags, false)
@@ -96,6 +100,33 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 		r.flags = slices.DeleteFunc(r.flags, func(f keyFlag) bool { return one.Get(f.key) != nil })
 		overlay(given, one, false)
 	}
+	return given
+}
+
+// readDeployment returns the merged settings of the user's files, and refuses what one of the versions would.
+func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
+	var own []forms.File
+	var others []string
+	var r deploymentReader
+	for _, p := range paths {
+		files, problems := readFiles(p)
+		r.problems = append(r.problems, problems...)
+		if !isDir(p) && forms.Recognizes(p, []byte(files[0].Text), agent()) {
+			others = append(others, p)
+		} else {
+			own = append(own, files...)
+		}
+	}
+	if len(others) > 0 {
+		var problems []error
+		if r.launch, problems = forms.Read(others, agent()); len(problems) > 0 {
+			return nil, userConfig{}, deploy.Join(append(r.problems, problems...))
+		}
+		r.leftOut = r.launch.LeftOut
+		r.warnings = r.launch.Warnings
+	}
+
+	given := r.merge(own, versions)
 	if given.Get("acl_datacenter") != nil { // servers do not get the old key, which also turns ACLs on
 		given.Add("acl.enabled", true)
 	}
@@ -143,9 +174,9 @@ func (r *deploymentReader) readArgs() {
 		value := arg
 		value.Text = text
 		hasNext := i+1 < len(args)
-		switch isBool := name == "dev" || typeOf(keyOf(name)) == "bool"; {
+		switch {
 		case hasValue:
-		case isBool:
+		case isSwitch(name):
 			value.Text = "true"
 		case hasNext:
 			i++

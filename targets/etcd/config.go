@@ -248,7 +248,7 @@ func (c *config) decideKey(s setting) (fate, error) {
 		return fate{}, errors.New("etcd 3.6 and later do not start if this section is empty; remove it")
 	case s.typed == nil, s.typed == "" && !ofSomeVersion:
 		return leftOut("it is empty"), nil
-	case !ofSomeVersion && dropped.Has(s.name):
+	case !ofSomeVersion && (dropped.Has(s.name) || leftovers.Has(s.name)):
 		return leftOut("etcd's file has no such key"), nil
 	case !ofSomeVersion:
 		return fate{}, fmt.Errorf("etcd %s has no such setting, and would ignore it%s", c.releases[0].name, hint(s))
@@ -277,8 +277,8 @@ func (c *config) ignoredByAll(s setting) (_ fate, ok bool) {
 	return leftOut("this version of etcd ignores it"), true
 }
 
-// leftovers are in the sample files of old versions, and concern nothing that sunder tests.
-var leftovers = deploy.Filter{"enable-v2", "debug", "log-package-levels"}
+// leftovers are in many files of versions that ignore them. They deserve no warning.
+var leftovers = deploy.Filter{"enable-v2", "debug", "log-package-levels", "raft-*-timeout"}
 
 // place returns the fate of a setting that etcd acts on.
 func (c *config) place(s setting) (fate, error) {
