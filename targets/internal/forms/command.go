@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -175,10 +176,24 @@ func (m *member) runShell(args []Value, env environment) {
 	}
 	if hasCommand { // the next argument is the name of the script
 		m.newShell(args[min(2, len(args)):], env, exportsAll).runText(args[0], false)
+		m.omitUnusedFlags(args[1:])
 	} else if script, ok := m.findScript(args[0].Text); ok {
 		m.runScriptFile(script, args[1:], env)
 	} else if isEntryPoint(path.Base(args[0].Text)) {
 		m.run(args, env, false)
+	}
+}
+
+// omitUnusedFlags accounts for the flags after the script of sh -c. The first word is the script's name, and the others
+// reach a command only if the script refers to them.
+func (m *member) omitUnusedFlags(words []Value) {
+	for i, word := range words {
+		match := flagWord.FindStringSubmatch(word.Text)
+		isUsed := m.referenced[strconv.Itoa(i)] || i > 0 && (m.referenced["@"] || m.referenced["*"])
+		if match != nil && word.Text != "--" && !isUsed {
+			m.omit(match[1], "it follows the script of sh -c, which does not pass it on")
+			m.warn("%s: flags after the script of sh -c do not reach %s", word.Place, m.server.Program)
+		}
 	}
 }
 

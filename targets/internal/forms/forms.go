@@ -85,6 +85,9 @@ func (r *reader) add(name string, content []byte) error {
 		r.envFiles = append(r.envFiles, file)
 	case scriptForm:
 		r.scripts = append(r.scripts, file)
+	case argumentsForm: // the wrappers of such files read them as an array of the shell
+		file.Text = fmt.Sprintf("flags=(%s\n); %s %s \"${flags[@]}\"", text, r.server.Program, r.server.Subcommand)
+		r.scripts = append(r.scripts, file)
 	case manifestForm:
 		r.manifests = append(r.manifests, found.documents...)
 	case composeForm:

@@ -19,6 +19,8 @@ const (
 	unitForm
 	environmentForm
 	scriptForm
+	// argumentsForm has only the flags of a command, as in MicroK8s.
+	argumentsForm
 	manifestForm
 	composeForm
 	// refusedForm is one that sunder does not read, or a file that it cannot parse.
@@ -39,6 +41,7 @@ var (
 	orchestratorKey = regexp.MustCompile(`(?m)^(apiVersion|kind|services):|^\s{0,4}"apiVersion"\s*:`)
 	// startsWithAssignment skips headings. Its groups are export, the name and the blanks before the equals sign.
 	startsWithAssignment = regexp.MustCompile(`^(?:\s*\[[^\n\]]*\][ \t]*\n)*\s*(export\s+)?(\w+)([ \t]*)=`)
+	startsWithFlag       = regexp.MustCompile(`^\s*--?[a-z]`)
 	opensBlock           = regexp.MustCompile(`(?m)^[\w "=]+\{\s*$`)
 
 	helmAction = regexp.MustCompile(`\{\{([^{}\n]*\.(Values|Release|Chart)\b|` +
@@ -48,6 +51,7 @@ var (
 	jinjaValue = regexp.MustCompile(`\{\{-?\s*([a-z]\w*[_.][\w.]+\s*(\}\}|[|\[(])|[a-z]\w*\s*[|\[(]|` +
 		`([a-z]{1,2}|[a-z]{4,})\s+\}\})`)
 	dockerfile = regexp.MustCompile(`^\s*(ARG .*\s+)*FROM\s+[^\s=]`)
+	quadlet    = regexp.MustCompile(`(?m)^\s*\[(Container|Kube)\]\s*$`)
 	nomadJob   = regexp.MustCompile(`(?m)^job\s+"[^"\n]*"\s*\{`)
 	terraform  = regexp.MustCompile(`(?m)^((resource|data)\s+"\w+"\s+"[\w-]+"|` +
 		`(module|provider|variable)\s+"[\w-]+"|terraform)\s*\{`)
@@ -101,6 +105,10 @@ func recognize(file File, server Server) recognition {
 		return unsupported(file, "a Nomad job", giveResult)
 	case terraform.MatchString(text):
 		return unsupported(file, "Terraform", giveResult)
+	case quadlet.MatchString(text) && !hasShebang:
+		return unsupported(file, "a Quadlet file", "give the unit that Podman makes of it, from systemctl cat")
+	case startsWithFlag.MatchString(text):
+		return recognition{form: argumentsForm}
 	case unitSection.MatchString(text) && !hasShebang:
 		return recognition{form: unitForm}
 	case callsProgram(text, server), isScript && !onlyAssignments(file.Text):

@@ -74,7 +74,27 @@ func (r shallowReader) Read(p []byte) (int, error) {
 }
 
 func parseScript(text string) (*syntax.File, error) {
-	return syntax.NewParser().Parse(shallowReader{strings.NewReader(text)}, "")
+	parse := func(text string) (*syntax.File, error) {
+		return syntax.NewParser(syntax.KeepComments(true)).Parse(shallowReader{strings.NewReader(text)}, "")
+	}
+	file, err := parse(text)
+	if err != nil {
+		return nil, err
+	}
+	// The parser continues a command after a comment that ends with a backslash, but shells do not.
+	plain := []byte(text)
+	for n := range syntax.Preorder(file) {
+		if c, ok := n.(*syntax.Comment); ok && strings.HasSuffix(c.Text, "\\\n") {
+			start := int(c.Hash.Offset())
+			if i := strings.Index(text[start:], "\\\n"); i >= 0 {
+				plain[start+i] = ' '
+			}
+		}
+	}
+	if string(plain) == text {
+		return file, nil
+	}
+	return parse(string(plain))
 }
 
 // onlyAssignments reports whether a script is an environment file.
@@ -108,15 +128,32 @@ func (s *shell) runText(text Value, isFile bool) {
 		s.problem("%s: the shell script has syntax that sh and bash do not have", text.Place)
 		return
 	}
-	for n := range syntax.Preorder(file) {
-		if p, ok := n.(*syntax.ParamExp); ok && p.Param != nil {
-			s.referenced[p.Param.Value] = true
-		}
-	}
 	outer := s.source
 	s.source = source{text, isFile}
+	s.survey(file)
 	s.statements(file.Stmts)
 	s.source = outer
+}
+
+// survey notes the references of a script, and refuses a flag that is cut off from its command. It also sees the lines
+// that no path reaches, such as those after exec.
+func (s *shell) survey(file *syntax.File) {
+	for n := range syntax.Preorder(file) {
+		switch n := n.(type) {
+		case *syntax.ParamExp:
+			if n.Param != nil {
+				s.referenced[n.Param.Value] = true
+			}
+		case *syntax.CallExpr:
+			if len(n.Args) == 0 {
+				continue
+			}
+			if first, ok := n.Args[0].Parts[0].(*syntax.Lit); ok && strings.HasPrefix(first.Value, "-") {
+				s.problem("%s: the shell would take a flag for a command, because the line before it is a comment, "+
+					"or does not end with a backslash", s.at(n))
+			}
+		}
+	}
 }
 
 func (s *shell) fork() state {
