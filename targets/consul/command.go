@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	pathpkg "path" // this package has a function path
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -63,10 +64,12 @@ type deploymentReader struct {
 	fragments  []forms.File // of -hcl
 	problems   []error
 	hasCommand bool
+	// lacksFiles says that the agent would read files which sunder was not given.
+	lacksFiles bool
 }
 
-// agent describes a server to the readers of units, manifests and scripts.
-func agent() forms.Server {
+// agent describes a server to the readers of units, manifests and scripts. own are the user's files for Consul.
+func agent(own []forms.File) forms.Server {
 	return forms.Server{
 		Program:    "consul",
 		Prefix:     "CONSUL_",
@@ -76,9 +79,21 @@ func agent() forms.Server {
 		IsSwitch:   isSwitch,
 		IsMember: func(launch forms.Launch) bool {
 			r := deploymentReader{launch: launch}
-			return r.merge(nil, nil).Text("server") == "true"
+			given := r.merge(mountedBy(launch, own), nil)
+			return given.Text("server") == "true" || given.Get("bootstrap_expect") != nil
 		},
 	}
+}
+
+// mountedBy returns the files that a container mounts from its host, as far as their names show.
+func mountedBy(launch forms.Launch, files []forms.File) []forms.File {
+	mounted := map[string]bool{}
+	for _, source := range launch.HostPaths {
+		mounted[pathpkg.Base(source.Text)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(files), func(f forms.File) bool {
+		return !mounted[filepath.Base(f.Name)] && !mounted[filepath.Base(filepath.Dir(f.Name))]
+	})
 }
 
 func isSwitch(flag string) bool { return flag == "dev" || typeOf(keyOf(flag)) == "bool" }
@@ -111,7 +126,7 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 	for _, p := range paths {
 		files, problems := readFiles(p)
 		r.problems = append(r.problems, problems...)
-		if !isDir(p) && forms.Recognizes(p, []byte(files[0].Text), agent()) {
+		if !isDir(p) && forms.Recognizes(p, []byte(files[0].Text), agent(nil)) {
 			others = append(others, p)
 		} else {
 			own = append(own, files...)
@@ -119,7 +134,7 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 	}
 	if len(others) > 0 {
 		var problems []error
-		if r.launch, problems = forms.Read(others, agent()); len(problems) > 0 {
+		if r.launch, problems = forms.Read(others, agent(own)); len(problems) > 0 {
 			return nil, userConfig{}, deploy.Join(append(r.problems, problems...))
 		}
 		r.leftOut = r.launch.LeftOut
@@ -127,11 +142,12 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 	}
 
 	given := r.merge(own, versions)
-	if given.Get("acl_datacenter") != nil { // servers do not get the old key, which also turns ACLs on
-		given.Add("acl.enabled", true)
-	}
-	if r.hasCommand && given.Get("server") == nil && !r.launch.Incomplete {
+	switch {
+	case !r.hasCommand, r.launch.Incomplete, r.lacksFiles:
+	case given.Get("server") == nil:
 		r.problems = append(r.problems, errors.New("the command starts a client agent; use the files of a server"))
+	case given.Text("data_dir") == "" && !r.launch.InContainer:
+		r.problems = append(r.problems, errors.New("data_dir: Consul does not start without it; give all of the agent's files"))
 	}
 	r.requireKnownValues(given)
 	return given, r.userConfig, deploy.Join(r.problems)
@@ -140,6 +156,9 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 func (r *deploymentReader) parse(f forms.File, versions []string) deploy.Tree {
 	one, err := parseFile(f)
 	r.problems = append(append(r.problems, err), checkKeys(f.Name, one, versions)...)
+	if one.Get("acl_datacenter") != nil { // servers do not get the old key, which turns ACLs on until a later file
+		one.Add("acl.enabled", true)
+	}
 	return one
 }
 
@@ -201,6 +220,9 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 		r.fragments = append(r.fragments, forms.File{Name: v.Place + ": -hcl", Text: v.Text})
 		return nil
 	case "config-format":
+		if !slices.Contains([]string{"", "hcl", "json"}, v.Text) && v.Unknown == "" {
+			return errors.New("expected hcl or json; Consul does not start with this value")
+		}
 		r.leftOut = append(r.leftOut, forms.Omission{Name: name, Reason: "servers get all files as one, in JSON"})
 		return nil
 	case "dev":
@@ -245,7 +267,7 @@ const imageConfigDir = "/consul/config"
 // those stand for the others.
 func (r *deploymentReader) readMounted(hasOwn bool) {
 	unread := slices.DeleteFunc(slices.Sorted(maps.Keys(r.launch.Mounted)), func(name string) bool {
-		return pathpkg.Ext(name) != ".hcl" && pathpkg.Ext(name) != ".json"
+		return !isConfigFile(name)
 	})
 	take := func(matches func(name string) bool) (found bool) {
 		unread = slices.DeleteFunc(unread, func(name string) bool {
@@ -261,6 +283,7 @@ func (r *deploymentReader) readMounted(hasOwn bool) {
 	if !slices.ContainsFunc(r.places, func(v forms.Value) bool { return pathpkg.Clean(v.Text) == imageConfigDir }) {
 		take(func(name string) bool { return pathpkg.Dir(name) == imageConfigDir })
 	}
+	var missing []forms.Value
 	for _, v := range r.places {
 		place := pathpkg.Clean(v.Text)
 		switch {
@@ -268,15 +291,46 @@ func (r *deploymentReader) readMounted(hasOwn bool) {
 		// Consul's Helm chart copies a mounted directory to one of the same name, and fills in addresses on the way.
 		case take(func(name string) bool { return pathpkg.Base(pathpkg.Dir(name)) == pathpkg.Base(place) }):
 			r.warn("%s is not mounted; sunder reads the mounted directory of the same name instead", place)
-		case hasOwn:
-		case len(r.files) == 0 && r.fromFlags.Get("server") == nil:
-			r.problems = append(r.problems, fmt.Errorf("%s: Consul would read %s; give it to --server-config too", v.Place, place))
-		default:
-			r.warn("the settings in %s are not tested; add them with another --server-config", place)
+		case len(r.fromHost(place)) == 0:
+			missing = append(missing, forms.Value{Text: place, Place: v.Place})
 		}
+		if place != imageConfigDir {
+			missing = append(missing, r.fromHost(place)...)
+		}
+	}
+	if !hasOwn {
+		r.reportMissing(append(missing, r.fromHost(imageConfigDir)...))
 	}
 	for _, name := range unread {
 		r.leftOut = append(r.leftOut, forms.Omission{Name: name, Reason: "the command does not name this file"})
+	}
+}
+
+// fromHost returns the host's files and directories that the agent reads at a place in its container.
+func (r *deploymentReader) fromHost(place string) (sources []forms.Value) {
+	for _, target := range slices.Sorted(maps.Keys(r.launch.HostPaths)) {
+		source := r.launch.HostPaths[target]
+		if rest, ok := strings.CutPrefix(place+"/", target+"/"); ok {
+			source.Text = pathpkg.Join(source.Text, rest)
+		} else if pathpkg.Dir(target) != place || !isConfigFile(target) {
+			continue
+		}
+		source.Text = strings.ReplaceAll(source.Text, forms.Placeholder, "...")
+		sources = append(sources, source)
+	}
+	return sources
+}
+
+// reportMissing names the files and directories that the agent would read, but sunder was not given. Without them, the
+// deployment can be tested only if the rest describes a server.
+func (r *deploymentReader) reportMissing(paths []forms.Value) {
+	for _, v := range paths {
+		r.lacksFiles = true
+		if len(r.files) == 0 && r.fromFlags.Get("server") == nil {
+			r.problems = append(r.problems, fmt.Errorf("%s: Consul would read %s; give it to --server-config too", v.Place, v.Text))
+		} else {
+			r.warn("the settings in %s are not tested; add them with another --server-config", v.Text)
+		}
 	}
 }
 
@@ -294,6 +348,8 @@ func (r *deploymentReader) readVariables() {
 		case deploy.ConfiguresRuntime(v.Name) && v.Unknown == "" && v.Text != "":
 			r.env = append(r.env, v.Name+"="+v.Text)
 			continue
+		case deploy.ConfiguresRuntime(v.Name):
+			reason = "the files do not have its value"
 		case v.Referenced:
 			reason = "only the command or another variable uses it"
 		}

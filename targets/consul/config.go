@@ -64,7 +64,7 @@ func configFiles(path string) (files []string, err error) {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
 		file := filepath.Join(path, e.Name())
-		if ext := filepath.Ext(file); (ext == ".hcl" || ext == ".json") && !isDir(file) {
+		if isConfigFile(file) && !isDir(file) {
 			files = append(files, file)
 		}
 	}
@@ -72,6 +72,10 @@ func configFiles(path string) (files []string, err error) {
 		err = fmt.Errorf("%s has no file that ends in .hcl or .json", path)
 	}
 	return files, err
+}
+
+func isConfigFile(name string) bool {
+	return filepath.Ext(name) == ".hcl" || filepath.Ext(name) == ".json"
 }
 
 func isDir(path string) bool {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -189,6 +190,61 @@ func TestAChartsCommandAndFiles(t *testing.T) {
 		_, err := read(more)
 		require.ErrorContains(t, err, want, more)
 	}
+}
+
+// deployedFrom returns a target with some files, given as names and contents.
+func deployedFrom(t *testing.T, files ...string) (*Target, error) {
+	t.Chdir(t.TempDir())
+	var o deploy.Options
+	for file := range slices.Chunk(files, 2) {
+		require.NoError(t, os.WriteFile(file[0], []byte(file[1]), 0o600))
+		o.Files = append(o.Files, file[0])
+	}
+	target := &Target{version: DefaultVersion}
+	return target, target.deploy(o)
+}
+
+func TestFilesMountedFromTheHost(t *testing.T) {
+	const service = "services:\n  consul:\n    image: consul\n    command: agent -server\n    "
+	for text, want := range map[string]string{
+		service + "volumes: ['./conf:/consul/config', 'data:/consul/data']":                           "conf",
+		service + "volumes: [{type: bind, source: /srv, target: /consul}]":                            "/srv/config",
+		service + "configs: [{source: c, target: /consul/config/a.hcl}]\nconfigs: {c: {file: b.hcl}}": "b.hcl",
+		"docker run -v /srv/a:/etc/a:ro consul agent -server -config-dir /etc/a":                      "/srv/a",
+		"kind: Pod\nspec:\n  volumes: [{name: v, hostPath: {path: /srv/b}}]\n" +
+			"  containers: [{args: [agent, -server], volumeMounts: [{name: v, mountPath: /consul/config}]}]": "/srv/b",
+	} {
+		target, err := deployedFrom(t, "deployment", text)
+		require.NoError(t, err, text)
+		require.Equal(t, []string{"the settings in " + want + " are not tested; add them with another --server-config"},
+			target.user.warnings, text)
+	}
+
+	const agents = `services:
+  a: {image: consul, command: agent -datacenter=client, volumes: ['./a.json:/consul/config/a.json']}
+  b: {image: consul, command: agent -datacenter=server, volumes: ['./b.json:/consul/config/b.json']}`
+	_, err := deployedFrom(t, "compose.yaml", strings.Replace(agents, "=server", "=server -bootstrap-expect=3", 1))
+	require.EqualError(t, err, "--server-config: compose.yaml:3: Consul would read ./b.json; give it to --server-config too")
+	target, err := deployedFrom(t, "compose.yaml", agents, "b.json", `{"server": true}`)
+	require.NoError(t, err)
+	require.Equal(t, "server", target.given.Text("datacenter"))
+	require.Empty(t, target.user.warnings)
+}
+
+func TestWhatAUnitsAgentWouldRejectIsRefused(t *testing.T) {
+	const unit = "[Service]\nExecStart=/usr/bin/consul agent -config-dir=/etc/consul.d "
+	_, err := deployedFrom(t, "consul.service", unit, "a.hcl", "server = true")
+	require.ErrorContains(t, err, "data_dir: Consul does not start without it")
+	_, err = deployedFrom(t, "consul.service", unit+"-data-dir=/a -config-format=yaml", "a.hcl", "server = true")
+	require.ErrorContains(t, err, "expected hcl or json")
+	_, err = deployedFrom(t, "consul.service", unit+"-data-dir=/a -config-format=hcl", "a.hcl", "server = true")
+	require.NoError(t, err)
+}
+
+func TestALaterFileTurnsOldACLsOff(t *testing.T) {
+	target, err := deployedFrom(t, "a.hcl", `acl_datacenter = "dc1"`, "b.hcl", "acl { enabled = false }")
+	require.NoError(t, err)
+	require.Empty(t, target.access.Secret)
 }
 
 func TestRejectionsAreRecognized(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -123,6 +124,7 @@ func (c *config) collect(launch forms.Launch) (problems []error) {
 	}
 	switch {
 	case len(files) == 0:
+		c.warnOfUnnamedFiles(launch)
 		return problems
 	case len(files) > 1:
 		return append(problems, fmt.Errorf("etcd reads only one YAML file, but %d were given", len(files)))
@@ -134,6 +136,22 @@ func (c *config) collect(launch forms.Launch) (problems []error) {
 	c.settings = append(c.settings, keys...)
 	c.hasFile = true
 	return append(problems, more...)
+}
+
+// configName matches the usual names of etcd's YAML file.
+var configName = regexp.MustCompile(`/etcd[\w.-]*\.ya?ml$`)
+
+// warnOfUnnamedFiles warns of a mounted YAML file that no setting names. The scripts of some images, such as Bitnami's,
+// give it to etcd, which then ignores all variables.
+func (c *config) warnOfUnnamedFiles(launch forms.Launch) {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(launch.Mounted)), maps.Keys(launch.HostPaths))
+	slices.Sort(names)
+	for _, name := range names {
+		if configName.MatchString(name) {
+			c.warn("the mounted file %q is not tested, because no setting names it; if the image gives it to etcd, "+
+				"give only that file to --server-config", name)
+		}
+	}
 }
 
 // decide returns the fate of the setting at an index, or why the deployment cannot be tested with it.
@@ -207,6 +225,8 @@ func (c *config) decideVariable(s setting) (fate, error) {
 	switch {
 	case deploy.ConfiguresRuntime(s.name) && s.Unknown == "" && s.Text != "":
 		return fate{source: history.FromFile, unverified: s.name == "GOMEMLIMIT"}, nil
+	case deploy.ConfiguresRuntime(s.name):
+		return leftOut("the files do not have its value"), nil
 	case s.flag == "" && s.referenced:
 		return leftOut("only the command or another variable uses it"), nil
 	case s.flag == "" && misspelt(s.name) != "" && s.Text != "":

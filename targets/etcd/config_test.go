@@ -140,6 +140,16 @@ func TestWhatEtcdWouldRejectIsRefused(t *testing.T) {
 	}
 }
 
+func TestSettingsThatTheFilesOnlyHintAt(t *testing.T) {
+	target, err := upgradeWith(t, "v3.7.5", "", "services:\n  etcd:\n    environment: [ETCD_MAX_WALS=5, GOMAXPROCS]\n"+
+		"    volumes: ['./a.yml:/opt/conf/etcd.yaml']")
+	require.NoError(t, err)
+	require.Len(t, target.config.warnings, 1)
+	require.Contains(t, target.config.warnings[0], `"/opt/conf/etcd.yaml" is not tested`)
+	require.Contains(t, target.Settings(),
+		history.Setting{Name: "GOMAXPROCS", Source: history.Removed, Reason: "the files do not have its value"})
+}
+
 // A newer release may have more flags. It gets those that cannot lead out of the run.
 func TestUnknownFlagsOfANewerRelease(t *testing.T) {
 	target, err := upgradeWith(t, "v3.7.99", "", unit+"--new-limit 5 --new-mode")

@@ -53,8 +53,10 @@ func (m *member) run(argv []Value, env environment, alone bool) {
 	case slices.Contains(engines, name):
 		m.runEngine(args, env, alone)
 	case isEntryPoint(name) && len(args) > 0 && args[0].Text == m.server.Subcommand:
+		m.InContainer = true
 		m.call(args, env, argv[0].Place)
 	case isEntryPoint(name), slices.Contains(wrappers, name):
+		m.InContainer = m.InContainer || isEntryPoint(name)
 		m.runWrapper(name, args, env, alone)
 	case alone:
 		m.guessed = true
@@ -228,6 +230,7 @@ func (m *member) runScriptFile(script File, args []Value, env environment) {
 // of the image is taken to be the server.
 func (m *member) startContainer(entryPoint, args []Value, env environment, mayBeServer bool) (explicit bool) {
 	argv := slices.Concat(entryPoint, args)
+	m.InContainer = m.InContainer || mayBeServer
 	switch {
 	case len(argv) > 0 && !strings.HasPrefix(argv[0].Text, "-") && argv[0].Text != m.server.Subcommand:
 		m.run(argv, env, mayBeServer)
@@ -294,6 +297,8 @@ func (m *member) runEngine(args []Value, host environment, alone bool) {
 		switch option {
 		case "-e", "--env":
 			assignments = append(assignments, value)
+		case "-v", "--volume":
+			m.mountVolume(value)
 		case "--entrypoint":
 			entryPoint = slices.DeleteFunc([]Value{value}, func(v Value) bool { return v.Text == "" })
 		case "--env-file":
@@ -310,6 +315,25 @@ func (m *member) runEngine(args []Value, host environment, alone bool) {
 	}
 	m.drop(m.clone(host), "the container does not get it")
 	m.startContainer(entryPoint, args[1:], env, alone || m.isImageWord(args[0]) || args[0].Unknown != "")
+}
+
+// mountVolume mounts SOURCE:TARGET, which options may follow. A source that is no path names a volume of the engine.
+func (m *member) mountVolume(volume Value) {
+	source, target, _ := strings.Cut(volume.Text, ":")
+	target, _, _ = strings.Cut(target, ":")
+	if target != "" && strings.ContainsAny(source, "/."+Placeholder) {
+		m.mountHostPath(volume.with(source), target)
+	}
+}
+
+// mountHostPath notes a mounted file or directory of the host. A given script of the same name stands for it.
+func (m *member) mountHostPath(source Value, target string) {
+	target = path.Join("/", target)
+	if script, ok := m.findScript(source.Text); ok {
+		m.Mounted[target] = script
+	} else {
+		m.HostPaths[target] = source
+	}
 }
 
 func (m *member) isImageWord(v Value) bool { return m.isServerImage(v.Text) }

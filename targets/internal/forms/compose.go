@@ -186,7 +186,7 @@ func (m *member) startService(p project, name string) (explicit bool) {
 	}
 	for _, list := range valuesOf(layers, "volumes") {
 		for _, entry := range oneOrMany(list) {
-			m.mountScript(entry)
+			m.mountServiceVolume(p, entry)
 		}
 	}
 	words := func(key string) (words []Value) {
@@ -256,12 +256,12 @@ func (m *member) readServiceEnvFile(p project, entry *yamlfile.Node, env environ
 	}
 }
 
-// mountScript puts a given script where a volume has a file of its name.
-func (m *member) mountScript(volume *yamlfile.Node) {
-	source, target, _ := strings.Cut(volume.Text, ":")
-	target, _, _ = strings.Cut(target, ":")
-	if script, ok := m.findScript(cmp.Or(source, volume.TextAt("source"))); ok {
-		m.Mounted[path.Join("/", cmp.Or(target, volume.TextAt("target")))] = script
+func (m *member) mountServiceVolume(p project, volume *yamlfile.Node) {
+	switch source := volume.Get("source"); {
+	case volume.Is(yamlfile.Scalar):
+		m.mountVolume(m.interpolate(valueOf(volume), p.vars))
+	case source != nil && volume.TextAt("type") != "volume":
+		m.mountHostPath(m.interpolate(valueOf(source), p.vars), volume.TextAt("target"))
 	}
 }
 
@@ -270,6 +270,9 @@ func (m *member) mountConfig(p project, entry *yamlfile.Node) {
 	target := path.Join("/", cmp.Or(entry.TextAt("target"), name))
 	m.spend(len(p.files), m.place)
 	for _, file := range p.files {
+		if source := file.Get("configs", name, "file"); source != nil {
+			m.mountHostPath(m.interpolate(valueOf(source), p.vars), target)
+		}
 		content := file.Get("configs", name, "content")
 		if content == nil {
 			continue

@@ -34,6 +34,11 @@ type Launch struct {
 	// Mounted has the files that the deployment puts into the server's container, such as those of a ConfigMap, by
 	// their absolute paths there.
 	Mounted map[string]File
+	// HostPaths has the files and directories of a host that the container mounts, by their absolute paths in it. They are
+	// not read.
+	HostPaths map[string]Value
+	// InContainer says that the entry point of an image may add to the arguments.
+	InContainer bool
 	// Own are the given files that are in none of this package's forms. They may be the server's own configuration.
 	Own []File
 	// LeftOut is what the files have, but the server would not get, such as a variable that another one overrides.

@@ -276,6 +276,10 @@ func (m *member) mountVolumes(p pod, container *yamlfile.Node) {
 	}
 	for _, mount := range m.list(container, "volumeMounts", yamlfile.Mapping) {
 		volume := volumes[mount.TextAt("name")]
+		if source := volume.Get("hostPath", "path"); source != nil {
+			onHost := Value{Text: path.Join(source.Text, mount.TextAt("subPath")), Place: placeOf(source)}
+			m.mountHostPath(onHost, mount.TextAt("mountPath"))
+		}
 		files := map[string]File{}
 		projected := m.list(volume.Get("projected"), "sources", yamlfile.Mapping)
 		for _, source := range append([]*yamlfile.Node{volume}, projected...) {

@@ -60,7 +60,7 @@ type environment map[string]variable
 func (r *reader) newMember() *member {
 	return &member{
 		reader:     r,
-		Launch:     Launch{Mounted: map[string]File{}},
+		Launch:     Launch{Mounted: map[string]File{}, HostPaths: map[string]Value{}},
 		lost:       map[string]string{},
 		referenced: map[string]bool{},
 		used:       map[string]bool{},
