@@ -67,9 +67,15 @@ func picky(command string, args []string) {
 		_, noSchema := os.Stat("schema")
 		switch {
 		case r.URL.Path == "/status" && leader == nil:
-			fmt.Fprintf(w, `{"leaders": ["http://%s"]}`, addr)
+			fmt.Fprintf(w, `{"leaders": ["http://%s"], "term": 1}`, addr)
 		case r.URL.Path == "/status":
-			fmt.Fprintf(w, `{"leaders": [%q]}`, leader)
+			fmt.Fprintf(w, `{"leaders": [%q], "term": 1}`, leader)
+		case r.URL.Path == "/break" && os.Mkdir("broken", 0o700) == nil:
+			if leader != nil {
+				go panic("an invariant is broken")
+				mu.Lock() // no answer precedes the exit
+			}
+			w.WriteHeader(http.StatusServiceUnavailable) // a setup goes on to the follower
 		case leader != nil:
 			w.WriteHeader(http.StatusTemporaryRedirect)
 		case r.URL.Path == "/schema":
@@ -97,6 +103,10 @@ func refuseJoin(how string) {
 		panic("the leader is not ready")
 	case first && how == "crash":
 		_ = os.Args[len(os.Args)]
+	case first && how == "closed":
+		c := make(chan int)
+		close(c)
+		c <- 1
 	}
 }
 
@@ -153,6 +163,7 @@ func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
 		{"exit", 1, ""},
 		{"panic", 1, ""},
 		{"crash", 0, "n2 exited unexpectedly"},
+		{"closed", 0, "n2 exited unexpectedly"},
 		{"always", 5, "the leader is not ready"},
 	} {
 		t.Run(c.refusal, func(t *testing.T) {
@@ -180,6 +191,33 @@ func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
 			overview := fmt.Sprint(reports.Run{History: o.History, Results: o.Results}.Overview())
 			require.Regexp(t, `n2 exited while joining, and got 1 more start; n2 said: (panic: )?the leader is not ready`, overview)
 			require.Contains(t, fmt.Sprint(o.Summary.Unchecked), "Raft's rules, because the target file")
+		})
+	}
+}
+
+func TestAMemberThatHasJoinedIsNotStartedAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes   int
+		replace []string
+		// breaks says that the test makes n2 panic after the launch, and before it waits for the cluster to serve.
+		breaks bool
+	}{
+		"in the leader's term": {3, []string{"/status, leader:", "/status, term: term, leader:"}, true},
+		"during the setup":     {2, []string{"setup: [", "setup: [{request: {method: POST, path: /break}}, "}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			exits := make(chan string, 3)
+			cluster := cluster.New(pickyTarget(t, c.replace...), local.New(t.TempDir(), 0), node.Names(c.nodes),
+				func(node string) { exits <- node })
+			defer func() { require.NoError(t, cluster.Close()) }()
+			require.NoError(t, cluster.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+			if c.breaks {
+				_, err := http.Get("http://" + cluster.Node("n2").Addr("client") + "/break")
+				require.Error(t, err)
+			}
+			require.ErrorContains(t, cluster.Serving(t.Context()), "n2 exited unexpectedly")
+			require.Equal(t, "n2", <-exits)
 		})
 	}
 }

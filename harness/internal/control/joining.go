@@ -4,16 +4,18 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // A member of a [target.OrderedStarter] may ask to join before the others can admit it, and many programs then exit.
 // During the launch, all members but the first are therefore on probation: an exit is not reported at once, and the
-// member is started again.
+// member is started again. Probation ends once the member is known to have joined, because it would then hide a bug.
 const (
 	// maxJoinRetries limits those starts. The first follows after firstJoinDelay, which doubles each time.
 	maxJoinRetries = 5
@@ -35,11 +37,16 @@ func (c *Cluster) joins(name string) bool {
 	return ok && o.StartsInOrder() && slices.Index(c.names, name) > 0
 }
 
+// mistakePanic matches the panics with which Go's runtime and standard library report a mistake in a program. Only some
+// of them say "runtime error".
+var mistakePanic = regexp.MustCompile(`runtime error|assignment to entry in nil map|(close of|send on) (closed|nil) ` +
+	`channel|interface conversion: |called using nil |makechan: |^panic: (sync|sync/atomic|reflect)[:.]`)
+
 // showsCrash reports whether a log line shows a failure that a refused join cannot explain. That is every alarm except
 // a Go program's own call of panic, which is a common way to exit with an error.
 func showsCrash(line []byte) bool {
 	_, alarm := target.ParseAlarm(line)
-	deliberate := bytes.HasPrefix(line, []byte("panic: ")) && !bytes.Contains(line, []byte("runtime error"))
+	deliberate := bytes.HasPrefix(line, []byte("panic: ")) && !mistakePanic.Match(line)
 	return alarm && !deliberate
 }
 
@@ -81,9 +88,19 @@ func (c *Cluster) joined() error {
 	return nil
 }
 
-// endProbation makes all exits count, including those that have not led to another start.
-func (c *Cluster) endProbation() {
-	for _, name := range c.names {
+// noteJoined takes the statuses of members that agree on a leader, and ends the probation of those in its term. To name
+// the leader proves nothing: a member may have that from its arguments, and a target may fill it in.
+func (c *Cluster) noteJoined(statuses map[string]history.Status) {
+	for name, s := range statuses {
+		if s.Term > 0 && s.Term == statuses[s.Leader].Term {
+			c.endProbation(name)
+		}
+	}
+}
+
+// endProbation makes the exits of members count, including those that have not led to another start.
+func (c *Cluster) endProbation(names ...string) {
+	for _, name := range names {
 		before := c.byName[name].state.update(func(n *nodeState) { n.onProbation = false })
 		if before.onProbation && before.exited {
 			c.onExit(name)

@@ -20,7 +20,7 @@ import (
 func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string) io.Writer) (err error) {
 	defer func() {
 		if err != nil {
-			c.endProbation()
+			c.endProbation(c.names...)
 		}
 	}()
 	if err := c.plan(ctx, seed); err != nil {

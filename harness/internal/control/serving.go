@@ -23,11 +23,12 @@ import (
 
 // Serving implements cluster.Cluster.Serving.
 func (c *Cluster) Serving(ctx context.Context) error {
-	defer c.endProbation()
+	defer c.endProbation(c.names...)
 	if i, ok := c.Target.(target.Initializer); ok && !c.setUp {
 		if err := c.await(ctx, func() error { return cmp.Or(c.allReady(ctx, c.Members()), c.joined()) }); err != nil {
 			return err
 		}
+		c.endProbation(c.names...)
 		if err := i.SetUp(ctx, c.nodesOf(c.Members())); err != nil {
 			return fmt.Errorf("set up the cluster: %w", err)
 		}
@@ -129,7 +130,11 @@ func (c *Cluster) agreed(ctx context.Context, members []string) error {
 	if err != nil {
 		return err
 	}
-	return checkOneLeader(statuses)
+	if err := checkOneLeader(statuses); err != nil {
+		return err
+	}
+	c.noteJoined(statuses)
+	return nil
 }
 
 // logsLeaderOnly reports whether only the members' logs tell who leads.
