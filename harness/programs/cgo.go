@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path"
@@ -27,8 +28,7 @@ func nativeFiles(packages []listedPackage) (fileSet, error) {
 			continue
 		}
 		done[p.Module.Path] = true
-		// A vendored module has no directory of its own in the output of "go list".
-		root := filepath.Clean(strings.TrimSuffix(p.Dir, filepath.FromSlash("/"+p.inModule())))
+		root, to := p.moduleRoot()
 		err := fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil: // what the user cannot read, the compiler cannot either
@@ -38,13 +38,30 @@ func nativeFiles(packages []listedPackage) (fileSet, error) {
 			case d.IsDir() || !slices.Contains(nativeExtensions, path.Ext(name)):
 				return nil
 			}
-			return files.read(path.Join(copyDir(p.Module.Path), name), filepath.Join(root, name))
+			from := filepath.Join(root, name)
+			if info, err := os.Stat(from); err != nil || !info.Mode().IsRegular() {
+				return nil //nolint:nilerr // a link to nothing or to a directory is no source
+			}
+			if err := files.read(path.Join(to, name), from); !errors.Is(err, fs.ErrPermission) {
+				return err
+			}
+			return nil
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
 	return files, nil
+}
+
+// moduleRoot returns the directory of a package's module, and the path of its copy in a snapshot.
+func (p listedPackage) moduleRoot() (dir, copied string) {
+	if p.vendored() { // the module has no directory of its own in the output of "go list"
+		return strings.TrimSuffix(p.Dir, filepath.FromSlash("/"+p.inModule())), copyDir(p.Module.Path)
+	}
+	below := filepath.ToSlash(strings.TrimPrefix(p.Dir, p.Module.Dir))
+	root := strings.TrimSuffix("/"+p.inModule(), below) // see [renameUnrequirable]
+	return p.Module.Dir, path.Join(copyDir(p.Module.Path), root)
 }
 
 // withNativeFiles makes a hash of [nativeFiles] part of the keys of Go's build cache, which would not notice a change

@@ -90,16 +90,20 @@ func main() {
 		"_examples/kv/mine.go":             "//go:build mine\r\n\r\npackage main\r\nfunc tagged() string {\r\n\tmu.Lock()\r\n\treturn \"mine\"\r\n}\r\n",
 		"_examples/kv/other.go":            "//go:build !mine\n\npackage main\nfunc tagged() string { return \"other\" }",
 		"_examples/kv/migrations/m.go":     "package migrations\nimport \"sync\"" + locks,
+		"include/n.h":                      "#define N 1\n",
 		"_examples/kv/templates/client.go": "package client\nfunc {{.Name}}() {}",
 		// If a had to wait for the failpoints' server, or z had anything to initialize, the order would change.
 		"a/a.go": "package a\nfunc init() { println(\"a\") }\nfunc f(l interface{ Lock() }) { l.Lock() }",
 		"b/b.go": "package b\nimport _ \"example.test/kv/v1/z\"\nfunc init() { println(\"b\") }",
 		"c/c.go": "package c\nfunc init() { println(\"c\") }",
+		"c/c.s":  "#include \"../include/n.h\"\n",
+		"c/f.go": "package c\nfunc f() error {\n// gofail: var mode string\n// if mode != \"\" {\n// return nil\n// }\nreturn nil\n}",
 		"z/z.go": "package z\nfunc f(l interface{ Lock() }) { l.Lock() }",
 	})
+	require.NoError(t, os.Symlink("missing", filepath.Join(dir, "include", "config.h")))
 	c := &Checkout{Dir: filepath.Join(dir, "_examples", "kv"), Tags: []string{"another"}}
 	notes := requireFaithful(t, c, "_examples.kv.registry.add.1", "_examples.kv.tagged.1", "example.test/kv/v1/z/z.go:2")
-	require.Contains(t, notes, "failpoints: 6 in example.test/kv\n")
+	require.Contains(t, notes, "failpoints: 7 in example.test/kv\n")
 	require.Contains(t, notes, "migrations/m.go gets no failpoints, because the program embeds that file")
 }
 

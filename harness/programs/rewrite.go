@@ -109,14 +109,27 @@ func (f *sourceFile) enableGofail() {
 			continue
 		}
 		name := string(f.text[match[4]:match[5]])
-		canFail := match[6] >= 0
+		var code []byte
+		if match[6] >= 0 {
+			code = commentMark.ReplaceAll(f.text[match[6]:match[7]], nil)
+			if !fitsInBlock(code) { // only the first line is replaced
+				code, end = nil, match[6]-len("\n")
+			}
+		}
+		canFail := code != nil
 		text := f.addPoint(at, failpoint.Point{Name: name, CanFail: canFail})
 		if canFail {
-			code := commentMark.ReplaceAll(f.text[match[6]:match[7]], nil)
 			text = fmt.Sprintf("if %s { const %s = %q\n%s }", text, name, "injected by sunder at "+name, code)
 		}
 		f.splices = append(f.splices, splice{start, end, text})
 	}
+}
+
+// fitsInBlock reports whether code is a list of whole statements, which a brace on its last line can end. It is not if
+// the return statement is inside an if statement, for example.
+func fitsInBlock(code []byte) bool {
+	_, err := parser.ParseExpr(fmt.Sprintf("func() {\n%s }", code))
+	return err == nil
 }
 
 // commentBeginsAt tells a comment from the same text in a string, or within another comment.
