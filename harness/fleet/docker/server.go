@@ -105,6 +105,8 @@ type source func(context.Context) (string, error)
 func (s server) sources(onlyBuilt bool) []source {
 	official, outdated := s.present(s.official), s.present(s.built)
 	switch {
+	case s.official == "" && s.built != "" && s.run.Target.Source(s.version).Checkout != nil:
+		return []source{s.currentWithNotes, s.build}
 	case len(instrumentation(s.run.Target, s.version, s.run.Required)) > 0:
 		return []source{s.current, s.build}
 	case onlyBuilt:
@@ -153,6 +155,20 @@ func (s server) current(ctx context.Context) (string, error) {
 		return "", err
 	}
 	return s.built, nil
+}
+
+// currentWithNotes is [server.current], and repeats the warnings of the build if its program is still cached.
+func (s server) currentWithNotes(ctx context.Context) (string, error) {
+	ref, err := s.current(ctx)
+	if ref == "" {
+		return "", err
+	}
+	recipe := s.run.Target.Source(s.version)
+	_, there, err := programs.Cached(recipe, s.engine.Arch())
+	if there {
+		_, err = programs.Program(ctx, recipe, s.engine.Arch(), false, s.run.Say)
+	}
+	return ref, err
 }
 
 func (s server) build(ctx context.Context) (string, error) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -119,4 +120,26 @@ func TestTheChoiceOfAnImage(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestTheImageOfACheckoutRepeatsTheWarningsOfItsBuild(t *testing.T) {
+	fake := newFakeEngine(t, nativeInfo(t))
+	snapshot := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(snapshot, "source"), 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(snapshot, "source", "manifest.json"), []byte("{}"), 0o644))
+	recipe := programs.Recipe{Name: "kv", Edition: programs.SourceEdition, Checkout: &programs.Checkout{Pinned: snapshot}}
+	fake.on("GET /images/"+recipe.Ref()+"/json", object{"Config": object{"Labels": object{labelRecipe: recipe.Fingerprint()}}})
+	e := fake.connect(t)
+	path, _, err := programs.Cached(recipe, e.Arch())
+	require.NoError(t, err)
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte("a program"), 0o755))
+	require.NoError(t, os.WriteFile(path+".notes", []byte("a warning\n"), 0o644))
+
+	var said strings.Builder
+	entry := target.Entry{Recipe: func(string) programs.Recipe { return recipe }}
+	image, err := newServer(e, provider.Config{Target: entry, Say: &said}, "").image(t.Context(), "")
+	require.NoError(t, err)
+	require.Equal(t, serverImage{ref: recipe.Ref()}, image)
+	require.Equal(t, "a warning\n", said.String())
 }

@@ -199,6 +199,9 @@ func (o *options) find(
 	}
 	recipe := c.Target.Source(version)
 	program, there, err := programs.Cached(recipe, runtime.GOARCH)
+	if there && build && recipe.Checkout != nil { // repeat the warnings about the user's own program
+		program, err = programs.Program(ctx, recipe, runtime.GOARCH, false, c.Say)
+	}
 	if err != nil || there {
 		return program, recipe.Origin(), err
 	}
