@@ -130,6 +130,7 @@ func TestWhatEtcdWouldRejectIsRefused(t *testing.T) {
 		{"v3.7.5", "", unit + "--pre-vote true", "--pre-vote: etcd takes the next word for a stray argument"},
 		{"v3.7.5", "", unit + "--listen-peer-urls=http://a.example:2380", "each URL needs an IP address"},
 		{"v3.7.5", "", unit + "--log-level=verbose", "--log-level: expected one of debug, info"},
+		{"v3.7.5", "", unit + "--name=a --initial-cluster=a=http://192.0.2.1:2380", "unless initial-advertise-peer-urls has"},
 		{"v3.7.5", "", "ETCD_SNAPSHOT_CONUT=5", "did you mean ETCD_SNAPSHOT_COUNT?"},
 		{"v3.7.5", "", "watch-progress-notify-interval: 5s", "nanoseconds"},
 		{"v3.7.5", "", `pre-vote: "yes"`, "without quotes"},

@@ -415,11 +415,26 @@ func (c *config) checkBootstrap() error {
 		return c.reject("a new member does not start unless this list has its name", "initial-cluster")
 	}
 	advertised, certain := c.known("initial-advertise-peer-urls")
-	if certain && c.text("initial-cluster-state") != "existing" && differ(own, urlsOf(advertised)) {
+	if !certain || c.text("initial-cluster-state") == "existing" {
+		return nil
+	}
+	if differ(own, urlsOf(advertised)) {
 		return c.reject("a new member does not start unless these are its URLs in initial-cluster",
 			"initial-advertise-peer-urls")
 	}
+	// The default is localhost, or the machine's address if etcd listens at all addresses.
+	listened, certain := c.known("listen-peer-urls")
+	if advertised == "" && certain && !strings.Contains(listened, "0.0.0.0") && slices.ContainsFunc(own, isRemote) {
+		return c.reject("a new member does not start unless initial-advertise-peer-urls has its URLs in this list",
+			"initial-cluster")
+	}
 	return nil
+}
+
+// isRemote reports whether a URL is certain not to be one of localhost.
+func isRemote(u url.URL) bool {
+	ip := net.ParseIP(u.Hostname())
+	return ip != nil && !ip.IsLoopback()
 }
 
 // differ reports whether two lists of URLs are certain to differ. etcd resolves host names, which sunder must not.
