@@ -72,6 +72,7 @@ func picky(command string, args []string) {
 			fmt.Fprintf(w, `{"leaders": [%q], "term": 1}`, leader)
 		case r.URL.Path == "/break" && os.Mkdir("broken", 0o700) == nil:
 			if leader != nil {
+				must(os.Remove("leader") == nil, "it cannot write") // another start would succeed
 				go panic("an invariant is broken")
 				mu.Lock() // no answer precedes the exit
 			}
