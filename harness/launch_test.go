@@ -8,6 +8,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -272,4 +273,36 @@ func TestARejectionOfSettingsIsQuoted(t *testing.T) {
 			require.NoError(t, c.Close())
 		})
 	}
+}
+
+// rejectingLater is a target whose member n1 rejects its settings after the launch, and then prints a usage text.
+type rejectingLater struct {
+	rejecting
+	armed *atomic.Bool
+}
+
+func (r rejectingLater) Ready(ctx context.Context, n node.Node) error {
+	if n.Name() == "n1" && r.armed.Load() {
+		r.Print("n1", "bad flag")
+		for range 20 {
+			r.Print("n1", "usage")
+		}
+		return errors.Join(errors.New("it has exited"), n.Kill(ctx))
+	}
+	return r.Fake.Ready(ctx, n)
+}
+
+// As in an upgrade whose second version lacks a flag.
+func TestALaterRejectionIsAQuotedResult(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		test := newTest(t, fake, "none")
+		armed := new(atomic.Bool)
+		test.Target = rejectingLater{rejecting{fake}, armed}
+		time.AfterFunc(time.Second, func() { armed.Store(true) })
+		_, results, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		require.Equal(t, checking.Invalid, results["recovery"].Verdict)
+		require.Contains(t, results["recovery"].Why, "it logged bad flag")
+	})
 }

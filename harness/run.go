@@ -118,7 +118,7 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 	r.record = observe.Recorder{Log: log}
 	r.status = &runStatus{test: t, record: r.record}
 
-	lastLines := func(node string) []string { return r.logs[node].Last() }
+	lastLines := func(node string) []string { return r.cluster.WithRejection(node, r.logs[node].Last()) }
 	c := control.NewCluster(t.Target, t.Fleet, node.Names(t.Nodes), func(node string) {
 		r.record.Exited(node, lastLines(node))
 	})

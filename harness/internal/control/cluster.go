@@ -27,6 +27,7 @@ type Cluster struct {
 	nodeSet
 	onExit   func(node string)
 	setUp    bool // see [target.Initializer]
+	served   bool // at least once
 	reconfig reconfigurer
 	links    *linkTable
 	monitor  linkMonitor

@@ -27,7 +27,7 @@ type nodeState struct {
 	// onProbation says that the launch decides what an exit means, and crashed that the node has logged a crash; see
 	// [Cluster.retryJoins].
 	onProbation, crashed bool
-	// rejections are the first reasons that the node has given for refusing its settings.
+	// rejections are the first reasons that the process has given for refusing its settings.
 	rejections []string
 	// claimed is the last term that the node has claimed in its log, and claims says that its current process did. They
 	// are kept only for a [target.ClaimParser] that is not a [target.StatusReporter], and by [nodeSet.Claim].

@@ -34,7 +34,9 @@ func (c *Cluster) Serving(ctx context.Context) error {
 		}
 		c.setUp = true
 	}
-	return c.await(ctx, func() error { return cmp.Or(c.Ready(ctx), c.joined()) })
+	err := c.await(ctx, func() error { return cmp.Or(c.Ready(ctx), c.joined()) })
+	c.served = c.served || err == nil
+	return err
 }
 
 // await repeats a check until it passes. It fails at once if a node has exited unexpectedly, and is not started again.
@@ -66,10 +68,10 @@ func (c *Cluster) await(ctx context.Context, check func() error) error {
 	}
 }
 
-// exitError explains why nodes have exited before the cluster served.
+// exitError explains why nodes have exited. Once the cluster has served, an exit is a result, and no mistake in the input.
 func (c *Cluster) exitError(exited []string) error {
 	for _, name := range exited {
-		if reasons := c.state(name).rejections; len(reasons) > 0 {
+		if reasons := c.state(name).rejections; len(reasons) > 0 && !c.served {
 			return fmt.Errorf("%w; %s said%s", target.ErrRejected, name, quoteLines(reasons))
 		}
 	}
@@ -160,6 +162,20 @@ func checkOneLeader(statuses map[string]history.Status) error {
 		return fmt.Errorf("%s is named as the leader by others, but does not lead", leader)
 	}
 	return nil
+}
+
+// WithRejection returns the last lines of a node's output. If its process has rejected its settings, they end with the
+// reason, which a usage text may have followed.
+func (c *Cluster) WithRejection(node string, lines []string) []string {
+	reasons := c.state(node).rejections
+	if len(reasons) == 0 {
+		return lines
+	}
+	reason := foreign.Clip(reasons[len(reasons)-1], nodelog.MaxQuoted)
+	if len(lines) > 0 && strings.Contains(foreign.LogMessage(lines[len(lines)-1]), reason) {
+		return lines
+	}
+	return append(lines, reason)
 }
 
 // lastOutput quotes the end of a node's output, for an error.

@@ -86,7 +86,10 @@ func (s *supervisor) running() bool {
 // start starts a new process, and forgets what the previous one logged.
 func (s *supervisor) start(ctx context.Context, how nodeAction) error {
 	if !s.running() {
-		s.state.update(func(n *nodeState) { n.announced, n.claims = false, false })
+		s.state.update(func(n *nodeState) {
+			n.announced, n.claims = false, false
+			n.rejections = nil
+		})
 		if tap, ok := s.output.(*nodelog.Tap); ok {
 			tap.Reset()
 		}
