@@ -253,6 +253,9 @@ func TestRejectionsAreRecognized(t *testing.T) {
 	for line, want := range map[string]bool{
 		"==> performance.raft_multiplier cannot be 11": true, "\t* invalid config key a": true,
 		"==> Starting Consul agent...": false, "==> mkdir a: permission denied": false, `{"@level":"error"}`: false,
+		`{"@message":"Error starting agent","error":"Failed to start Consul server: Unsupported default ACL policy: a"}`: true,
+		`{"@message":"Error starting agent","error":"Failed to start Raft: failed to load any existing snapshots"}`:      false,
+		`{"@message":"Error starting agent","error":"listen tcp: bind: address already in use"}`:                         false,
 	} {
 		_, ok := target.ParseRejection([]byte(line))
 		require.Equal(t, want, ok, line)

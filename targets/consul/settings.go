@@ -3,6 +3,7 @@ package consul
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -71,9 +72,21 @@ func (t *Target) reasonFor(path string) string {
 // announcement matches the lines of a healthy agent that look like its errors.
 var announcement = regexp.MustCompile(`^==> (Starting|Log data|Consul agent running|Caught signal|Gracefully|Newer Consul)`)
 
+// dataError matches the failures of a start that are about the server's data.
+var dataError = regexp.MustCompile(`(?i)bolt|corrupt|checksum|keyring|snapshots|server metadata|refusing to rejoin|` +
+	`failed to (get|find|load|open|read)|\bWAL\b`)
+
 // ParseRejection implements [target.RejectionParser]. Before an agent has a logger, it prints an error after an arrow, and
-// each part of a multiple error after a star. Without a user's deployment, a rejection is sunder's mistake.
+// each part of a multiple error after a star. Other settings are judged only as the server starts, which logs the error.
+// Without a user's deployment, a rejection is sunder's mistake.
 func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
+	if t.ownFile && bytes.Contains(line, []byte(`"@message":"Error starting agent"`)) {
+		var said struct{ Error string }
+		if json.Unmarshal(line, &said) != nil {
+			return "", false
+		}
+		return said.Error, !deploy.IsMachineError(said.Error) && !dataError.MatchString(said.Error)
+	}
 	isError := bytes.HasPrefix(line, []byte("==> ")) && !announcement.Match(line)
 	isPart := bytes.HasPrefix(bytes.TrimSpace(line), []byte("* "))
 	if !t.ownFile || !isError && !isPart {
