@@ -257,6 +257,12 @@ var manifestExamples = map[string]example{
 	"beside another owner": {text: podWith("image: etcd") + "\n== unit\n" + start + "etcd", problem: "mix"},
 }
 
+func TestAFlagOfAListKeepsItsLine(t *testing.T) {
+	launch, err := readText(t, "--a\n# none\n--b\n", etcd)
+	require.NoError(t, err)
+	require.Equal(t, []Value{{Text: "--a", Place: "file:1"}, {Text: "--b", Place: "file:3"}}, launch.Args)
+}
+
 func TestManifests(t *testing.T) { checkExamples(t, manifestExamples) }
 
 func TestRenderedCharts(t *testing.T) {

@@ -18,6 +18,8 @@ type piece struct {
 	Value
 	// splits says that blanks in it separate arguments, and begins that it is the start of another argument.
 	splits, begins bool
+	// isElement says that it comes from a list, and keeps its place there.
+	isElement bool
 }
 
 // ofMachine are the variables that a shell or a container has without the files.
@@ -54,6 +56,9 @@ func (s *shell) appendFields(fields []Value, word *syntax.Word) []Value {
 	for _, p := range s.pieces(word.Parts, false) {
 		if p.begins {
 			end()
+		}
+		if p.isElement {
+			place = cmp.Or(p.Place, place)
 		}
 		text := p.Text
 		for p.splits && strings.ContainsAny(text, separators) {
@@ -195,7 +200,7 @@ func (s *shell) expandParameter(p *syntax.ParamExp, quoted bool) []piece {
 		}
 		s.spend(len(list), place)
 		for i, element := range list {
-			whole = append(whole, piece{s.substitute(element), !quoted, i > 0})
+			whole = append(whole, piece{Value: s.substitute(element), splits: !quoted, begins: i > 0, isElement: true})
 		}
 		value, isSet = s.substitute(join(list, " ", place)), len(list) > 0
 		if all == "*" && quoted {
