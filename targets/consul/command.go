@@ -147,7 +147,8 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 	case given.Get("server") == nil:
 		r.problems = append(r.problems, errors.New("the command starts a client agent; use the files of a server"))
 	case given.Text("data_dir") == "" && !r.launch.InContainer:
-		r.problems = append(r.problems, errors.New("data_dir: Consul does not start without it; give all of the agent's files"))
+		r.problems = append(r.problems,
+			errors.New("data_dir: Consul does not start without it; give all of the agent's files"))
 	}
 	r.requireKnownValues(given)
 	return given, r.userConfig, deploy.Join(r.problems)
@@ -327,7 +328,8 @@ func (r *deploymentReader) reportMissing(paths []forms.Value) {
 	for _, v := range paths {
 		r.lacksFiles = true
 		if len(r.files) == 0 && r.fromFlags.Get("server") == nil {
-			r.problems = append(r.problems, fmt.Errorf("%s: Consul would read %s; give it to --server-config too", v.Place, v.Text))
+			r.problems = append(r.problems,
+				fmt.Errorf("%s: Consul would read %s; give it to --server-config too", v.Place, v.Text))
 		} else {
 			r.warn("the settings in %s are not tested; add them with another --server-config", v.Text)
 		}

@@ -82,21 +82,29 @@ func TestUnsupportedUpgradesAreWarnedOf(t *testing.T) {
 
 func TestMistakesInSettingsThatServersDoNotGet(t *testing.T) {
 	for config, want := range map[string]string{
-		`bootstrap_expected = 3`:                 "bootstrap_expected: Consul has no such key",
-		`services = [{name = "a" prot = 80}]`:    "services.prot: Consul has no such key",
-		`service { check { interval = 10 } }`:    "service.check.interval: expected a text",
-		`service { port = 80 }`:                  "each service has a name",
-		`retry_join = "a"`:                       "expected a list",
-		`encrypt = "users-secret"`:               "a key from consul keygen",
-		`bind_addr = "a.example"`:                "one IP address",
-		`log_level = "verbose"`:                  "one of trace",
-		"bootstrap = true\nbootstrap_expect = 3": "0 if bootstrap is true",
-		`ports { http = 8600 }`:                  "also the port dns",
+		`bootstrap_expected = 3`:                      "bootstrap_expected: Consul has no such key",
+		`services = [{name = "a" prot = 80}]`:         "services.prot: Consul has no such key",
+		`service { check { interval = 10 } }`:         "service.check.interval: expected a text",
+		`service { port = 80 }`:                       "each service has a name",
+		`service { name = "a" meta { "a.b" = "c" } }`: "service.meta: Consul does not start",
+		`bind_addr = "[::1]"`:                         "one IP address",
+		`advertise_addr = "[::]"`:                     "other than 0.0.0.0",
+		`retry_join = "a"`:                            "expected a list",
+		`encrypt = "users-secret"`:                    "a key from consul keygen",
+		`bind_addr = "a.example"`:                     "one IP address",
+		`log_level = "verbose"`:                       "one of trace",
+		"bootstrap = true\nbootstrap_expect = 3":      "0 if bootstrap is true",
+		`ports { http = 8600 }`:                       "also the port dns",
 	} {
 		_, err := deployedWith(t, deploy.Options{}, config)
 		require.ErrorContains(t, err, want, config)
 		require.NotContains(t, err.Error(), "users-secret")
 	}
+}
+
+func TestAllAddressesOfIPv6(t *testing.T) {
+	_, err := deployedWith(t, deploy.Options{}, `bind_addr = "[::]" client_addr = "[::]" addresses { http = "[::] ::1" }`)
+	require.NoError(t, err)
 }
 
 // Another release may have other keys. Its servers get those that cannot lead out of the run.

@@ -139,16 +139,16 @@ func checkLeftOut(given deploy.Tree) (problems []error) {
 		key, err := base64.StdEncoding.DecodeString(text)
 		return err == nil && slices.Contains([]int{0, 16, 24, 32}, len(key))
 	})
-	check("bind_addr", "one IP address", func(text string) bool { return net.ParseIP(text) != nil })
+	check("bind_addr", "one IP address", func(text string) bool { return parseIP(text) != nil })
 	for _, path := range []string{"advertise_addr", "advertise_addr_wan"} {
 		check(path, "one IP address other than 0.0.0.0", func(text string) bool {
-			return text == "" || net.ParseIP(text) != nil && !net.ParseIP(text).IsUnspecified()
+			return text == "" || parseIP(text) != nil && !parseIP(text).IsUnspecified()
 		})
 	}
 	for _, path := range []string{"client_addr", "addresses.dns", "addresses.grpc", "addresses.http", "addresses.https"} {
 		check(path, "IP addresses or unix:// sockets", func(text string) bool {
 			return !slices.ContainsFunc(strings.Fields(text), func(word string) bool {
-				return net.ParseIP(word) == nil && !strings.HasPrefix(word, "unix://")
+				return parseIP(word) == nil && !strings.HasPrefix(word, "unix://")
 			})
 		})
 	}
@@ -169,8 +169,25 @@ func checkLeftOut(given deploy.Tree) (problems []error) {
 		if given.Get(section) != nil && given.Text(section+".name") == "" {
 			problems = append(problems, fmt.Errorf("%s: Consul does not start unless each service has a name", section))
 		}
+		meta, _ := given.Get(section + ".meta").(map[string]any)
+		for key := range meta {
+			if !basicName.MatchString(key) { // keys are in lower case by now
+				problems = append(problems,
+					fmt.Errorf("%s.meta: Consul does not start unless its keys are in letters, digits, - and _", section))
+				break
+			}
+		}
 	}
 	return append(problems, checkPorts(given))
+}
+
+// parseIP parses an address as Consul does, which takes brackets only in [::].
+func parseIP(text string) net.IP {
+	text = strings.TrimSpace(text)
+	if text == "[::]" {
+		return net.IPv6unspecified
+	}
+	return net.ParseIP(text)
 }
 
 // defaultPorts are some of those at which a server listens by default.

@@ -76,9 +76,9 @@ var announcement = regexp.MustCompile(`^==> (Starting|Log data|Consul agent runn
 var dataError = regexp.MustCompile(`(?i)bolt|corrupt|checksum|keyring|snapshots|server metadata|refusing to rejoin|` +
 	`failed to (get|find|load|open|read)|\bWAL\b`)
 
-// ParseRejection implements [target.RejectionParser]. Before an agent has a logger, it prints an error after an arrow, and
-// each part of a multiple error after a star. Other settings are judged only as the server starts, which logs the error.
-// Without a user's deployment, a rejection is sunder's mistake.
+// ParseRejection implements [target.RejectionParser]. Before an agent has a logger, it prints an error after an arrow,
+// and each part of a multiple error after a star. Other settings are judged only as the server starts, which logs the
+// error. Without a user's deployment, a rejection is sunder's mistake.
 func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
 	if t.ownFile && bytes.Contains(line, []byte(`"@message":"Error starting agent"`)) {
 		var said struct{ Error string }

@@ -68,7 +68,8 @@ func (c *Cluster) await(ctx context.Context, check func() error) error {
 	}
 }
 
-// exitError explains why nodes have exited. Once the cluster has served, an exit is a result, and no mistake in the input.
+// exitError explains why nodes have exited. Once the cluster has served, an exit is a result, and no mistake in
+// the input.
 func (c *Cluster) exitError(exited []string) error {
 	for _, name := range exited {
 		if reasons := c.state(name).rejections; len(reasons) > 0 && !c.served {
