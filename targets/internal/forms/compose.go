@@ -192,7 +192,7 @@ func (m *member) startService(p project, name string) (explicit bool) {
 	words := func(key string) (words []Value) {
 		n := lastOf(layers, key)
 		if n.Is(yamlfile.Scalar) {
-			return m.splitWords(m.interpolate(valueOf(n), p.vars))
+			return m.splitCommand(m.interpolate(valueOf(n), p.vars))
 		}
 		for _, word := range m.list(&yamlfile.Node{Map: map[string]*yamlfile.Node{key: n}}, key, yamlfile.Scalar) {
 			words = append(words, m.interpolate(valueOf(word), p.vars))
@@ -200,6 +200,35 @@ func (m *member) startService(p project, name string) (explicit bool) {
 		return words
 	}
 	return m.startContainer(words("entrypoint"), words("command"), env, true)
+}
+
+var (
+	// commandToken matches the quoted parts, the escapes and the operators of a command.
+	commandToken   = regexp.MustCompile(`(?s)'[^']*'|"(?:\\.|[^"\\])*"|\\.|[;&|<>]`)
+	commandEscapes = strings.NewReplacer(`\\`, `\\`, `\n`, "\\\n", `\t`, "\\\t")
+)
+
+// splitCommand splits a command that is one text. Compose is no shell: outside single quotes, a backslash protects any
+// character, so it does not join lines.
+func (m *member) splitCommand(v Value) []Value {
+	hasOperator := false
+	v.Text = commandToken.ReplaceAllStringFunc(v.Text, func(token string) string {
+		switch {
+		case len(token) == 1:
+			hasOperator = true
+		case token[0] == '\'':
+			return strings.ReplaceAll(token, `\`, `\\`)
+		}
+		return commandEscapes.Replace(token)
+	})
+	words, closed := splitSystemd(v, false) // the same rules are left
+	switch {
+	case !closed:
+		m.problem("%s: a quote or an escape is not closed", v.Place)
+	case hasOperator:
+		m.problem("%s: Compose would end the command at ; & | < or >; put a script into sh -c, in quotes", v.Place)
+	}
+	return words
 }
 
 func (m *member) readServiceEnvironment(p project, n *yamlfile.Node, env environment) {

@@ -291,7 +291,10 @@ func TestRenderedCharts(t *testing.T) {
 const services = "services:\n  etcd:\n    image: r/etcd:3\n    "
 
 var composeExamples = map[string]example{
-	"a command as text": {text: services + "entrypoint: /bin/etcd --a\n    command: >\n      --b 'x y'\n      --c", args: "--a|--b|x y|--c"},
+	"a command as text":          {text: services + "entrypoint: /bin/etcd --a\n    command: >\n      --b 'x y'\n      --c", args: "--a|--b|x y|--c"},
+	"a backslash joins no lines": {text: services + "command: |\n      --a \\\n      --b", args: "--a|\n--b"},
+	"escapes":                    {text: services + `command: --a '\n;' "\"\q\t\\n|" \&`, args: "--a|\\n;|\"q\t\\n||&"},
+	"an operator":                {text: services + "command: mkdir /hush && etcd --a", problem: "Compose would end the command at"},
 	"interpolation": {
 		text: services + "command: ['--a=${UNSET:-${B}}', '--b=$$B', '--c=$UNSET', '--d=${E-1}${E:-2}${B:+3}']\n== +.env\nB=b # one\nE=\nETCD_X=1",
 		args: "--a=b|--b=$B|--c=?|--d=23", leftOut: "ETCD_X Compose uses it only", warning: ".env was read",
