@@ -120,7 +120,7 @@ func serves(t *testing.T, spec node.Spec) (ok bool, output []string) {
 	require.NoError(t, cmd.Start())
 	for lines := bufio.NewScanner(pipe); !ok && lines.Scan(); {
 		output = append(output, lines.Text())
-		ok = strings.Contains(lines.Text(), "now serving peer/client/metrics")
+		ok = strings.Contains(lines.Text(), "serving client traffic")
 	}
 	require.NoError(t, ctx.Err(), "etcd neither served nor exited: %q", output)
 	stop()
