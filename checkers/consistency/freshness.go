@@ -68,16 +68,16 @@ func freshnessOf(h *history.History, model string) *freshness {
 // isFinal reports whether a read is marked as final, or belongs to the final phase of a run.
 func (f *freshness) isFinal(read history.Call) bool { return read.Final() || read.Begin() >= f.final }
 
-// required reports whether a read must be up to date. If a key of another tool's history has no final read, its last
-// successful read closes it. A run leaves most keys in the middle of its faults, so only its final reads close.
+// required reports whether a read must be up to date. In another tool's history, the last successful read of a key
+// closes it too. A run leaves most keys in the middle of its faults, so only its final reads close.
 func (f *freshness) required(read history.Call) bool {
 	k := f.keys[read.KeyID()]
-	closes := !f.run && !k.marked && read.Index() == k.last
+	closes := !f.run && read.Index() == k.last
 	return !f.stale || f.isFinal(read) || closes
 }
 
 // doubt is called with a required read that is stale. It reports whether that may be legal, because the read only
-// stands in for a final one: later reads of its key failed, or other keys have marks. The check then cannot pass.
+// stands in for a final one: later reads of its key failed, or other reads have marks. The check then cannot pass.
 func (f *freshness) doubt(read history.Call) bool {
 	if !f.stale || f.isFinal(read) {
 		return false

@@ -48,7 +48,7 @@ func TestFinalReadsOfAnotherTool(t *testing.T) {
 			{":eventual", "old :final? false | new!", checking.Valid},
 			{":eventual", "old! | timeout!", checking.Invalid},
 			{":eventual", "new! | timeout!", checking.Valid},
-			{":eventual", "new! | old", checking.Valid},
+			{":eventual", "new! | old", checking.Unknown},
 			{":eventual", "old | timeout! | timeout!", checking.Unknown},
 			{":eventual", "new | timeout!", checking.Unknown},
 			{":eventual", "timeout | old", checking.Invalid},

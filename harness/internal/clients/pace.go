@@ -204,7 +204,11 @@ func (p *pacer) measure(ctx context.Context) float64 {
 	// the first election may still be under way
 	p.pool.Events.Await(ctx, nil, fault.Trigger{Event: fault.WriteAcknowledged})
 	close(p.serving)
-	return p.ramp(ctx)
+	throughput := p.ramp(ctx)
+	if ctx.Err() != nil && throughput <= firstPace { // that is only the limit of the first step, so run measures again
+		return 0
+	}
+	return throughput
 }
 
 // ramp raises the rate until the cluster falls behind, and returns the highest number of answers per second.

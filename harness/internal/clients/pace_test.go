@@ -83,21 +83,25 @@ func TestAStoreThatServesAtItsLeaderIsMeasured(t *testing.T) {
 }
 
 func TestAStoreThatServesLateIsMeasuredAgain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		serves := time.Now().Add(25 * time.Second)
-		s := &store{adapts: true, answer: func(string, string) error {
-			if time.Now().Before(serves) {
-				return target.ErrNotApplied
-			}
-			return nil
-		}}
-		pool, recorded := s.pool(t)
-		pool.Load = fullLoad(pool)
-		stop := pool.Start(t.Context(), time.Now())
-		time.Sleep(32 * time.Second)
-		limit := pool.pacer.pace(workload.Load{}).Rate
-		stop()
-		require.Zero(t, recorded().Notes().Capacity.Throughput)
-		require.Greater(t, limit, float64(pool.Clients)/storeLatency.Seconds()/3)
-	})
+	// The measurement ends after 20 s: before the first answer, or during its first step.
+	for _, late := range []time.Duration{25 * time.Second, 20*time.Second - paceStep*3/4} {
+		synctest.Test(t, func(t *testing.T) {
+			serves := time.Now().Add(late)
+			s := &store{adapts: true, answer: func(string, string) error {
+				if time.Now().Before(serves) {
+					return target.ErrNotApplied
+				}
+				return nil
+			}}
+			pool, recorded := s.pool(t)
+			pool.TimeLimit = time.Minute
+			pool.Load = fullLoad(pool)
+			stop := pool.Start(t.Context(), time.Now())
+			time.Sleep(32 * time.Second)
+			limit := pool.pacer.pace(workload.Load{}).Rate
+			stop()
+			require.Zero(t, recorded().Notes().Capacity.Throughput)
+			require.Greater(t, limit, float64(pool.Clients)/storeLatency.Seconds()/3)
+		})
+	}
 }
