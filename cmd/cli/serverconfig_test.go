@@ -97,7 +97,7 @@ func TestConfigurationErrorsAreCompleteAndQuoteNoValues(t *testing.T) {
 		{"etcd", "[Service]\n[a] dummy\n", "systemd unit"},
 		{"etcd", "[Service]\nExecStart=etcd --name=a dummy", "argument 2"},
 		{"consul", "server = true\nencrypt = dummy", "line 2"},
-		{"consul", `tokens { agent = "dummy" }`, "tokens.agent: Consul has no such key"},
+		{"consul", `tokens { agent = "dummy" }`, "tokens.agent: there is no such key"},
 		{"consul", `encrypt = "dummy"`, "consul keygen"},
 		{"consul", `encrypt "dummy"`, "line "},
 		{"consul", "{\n\"encrypt\": dummy}", "line 2"},

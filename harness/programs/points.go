@@ -78,8 +78,8 @@ func (r Recipe) pointPrefix(p sourcePackage) (prefix string, ok bool) {
 	return strings.ReplaceAll(p.Dir, "/", "."), true
 }
 
-// rewritten returns the files of a package's copy below root, with their failpoints. It returns none if the recipe gives
-// the package no failpoints. A file may have a mistake, or syntax that is newer than sunder; the compiler decides that.
+// rewritten returns the files of a package's copy below root, with their failpoints. It returns none if the recipe
+// gives the package no failpoints. An unparsed file has a mistake or newer syntax; the compiler decides which.
 func (r Recipe) rewritten(root string, p sourcePackage) (files []*sourceFile, unparsed []error, err error) {
 	prefix, ok := r.pointPrefix(p)
 	if !ok {

@@ -252,7 +252,7 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 		err = checkType(kind, v.Text)
 	}
 	if err != nil { // it may quote the value
-		return fmt.Errorf("Consul does not start unless the value is of the type %s", typeOf(key)) //nolint:staticcheck // a name
+		return fmt.Errorf("the server does not start unless the value is of the type %s", typeOf(key))
 	}
 	r.fromFlags.Add(key, value)
 	if !dropped.Has(key) {
@@ -264,8 +264,8 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 // imageConfigDir is the directory that the entry point of the official image gives to the agent.
 const imageConfigDir = "/consul/config"
 
-// readMounted finds the files that the command names among those of the deployment. If the user gave files of their own,
-// those stand for the others.
+// readMounted finds the files that the command names among those of the deployment. If the user gave files of their
+// own, those stand for the others.
 func (r *deploymentReader) readMounted(hasOwn bool) {
 	unread := slices.DeleteFunc(slices.Sorted(maps.Keys(r.launch.Mounted)), func(name string) bool {
 		return !isConfigFile(name)

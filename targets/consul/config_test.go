@@ -82,8 +82,8 @@ func TestUnsupportedUpgradesAreWarnedOf(t *testing.T) {
 
 func TestMistakesInSettingsThatServersDoNotGet(t *testing.T) {
 	for config, want := range map[string]string{
-		`bootstrap_expected = 3`:                      "bootstrap_expected: Consul has no such key",
-		`services = [{name = "a" prot = 80}]`:         "services.prot: Consul has no such key",
+		`bootstrap_expected = 3`:                      "bootstrap_expected: there is no such key",
+		`services = [{name = "a" prot = 80}]`:         "services.prot: there is no such key",
 		`service { check { interval = 10 } }`:         "service.check.interval: expected a text",
 		`service { port = 80 }`:                       "each service has a name",
 		`service { name = "a" meta { "a.b" = "c" } }`: "service.meta: Consul does not start",

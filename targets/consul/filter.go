@@ -22,8 +22,8 @@ var (
 		connect.test_* consul peering.test_* revision segment_limit segment_name_limit sync_coordinate_* version version_*`))
 	// dropped are the settings that are left out of a user's files. Besides those outside, they have secrets, or do not
 	// fit the cluster of a run and its clients.
-	dropped = slices.Concat(outside, overridden, strings.Fields(`acl.tokens acl.enable_token_replication acl_agent* acl_datacenter
-		acl_master_token acl_replication_token acl_token enable_acl_replication bootstrap* encrypt
+	dropped = slices.Concat(outside, overridden, strings.Fields(`acl.tokens acl.enable_token_replication acl_agent*
+		acl_datacenter acl_master_token acl_replication_token acl_token enable_acl_replication bootstrap* encrypt
 		http_config.allow_write_http_from license_path log_json log_level log_rotate* primary_datacenter reporting
 		serf_*_allowed_cidrs snapshot_agent`))
 	// notInherited are the variables that link a server to HashiCorp's cloud or to the machine's systemd.

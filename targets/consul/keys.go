@@ -62,7 +62,8 @@ func typeOf(path string) string {
 	return keyTypes[path]
 }
 
-// knowsAllKeys reports whether keys.txt has all keys of one of the versions, so that any other is certain to be rejected.
+// knowsAllKeys reports whether keys.txt has all keys of one of the versions, so that any other is certain to be
+// rejected.
 func knowsAllKeys(versions []string) bool {
 	return slices.ContainsFunc(versions, func(v string) bool {
 		sameSeries := semver.MajorMinor(v) == semver.MajorMinor(keysRead)
@@ -81,7 +82,7 @@ func checkKeys(place string, settings deploy.Tree, versions []string) (problems 
 		case typeOf(path) != "":
 			err = checkType(typeOf(path), value)
 		case knowsAllKeys(versions):
-			err = errors.New("Consul has no such key, and does not start with it; check its spelling") //nolint:staticcheck // a name
+			err = errors.New("there is no such key, and Consul does not start with it; check its spelling")
 		case dropped.Has(path), deploy.MayNamePlace(path, settings.Text(path)):
 			err = deploy.ErrUnknown
 		}

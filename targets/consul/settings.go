@@ -48,7 +48,7 @@ var (
 	placed = deploy.Filter(strings.Fields(`bind_addr bootstrap_expect client_addr data_dir log_json node_id node_name ports
 		retry_join`))
 	// alone are the other settings about a server's place in its cluster.
-	alone   = deploy.Filter{"acl_datacenter", "addresses", "advertise_addr*", "bootstrap", "primary_datacenter", "start_join"}
+	alone   = deploy.Filter{"*_datacenter", "addresses", "advertise_addr*", "bootstrap", "start_join"}
 	secrets = deploy.Filter{"acl.tokens", "acl_*token", "encrypt", "*ca_file", "*ca_path", "*cert_file", "*key_file"}
 )
 
@@ -70,7 +70,8 @@ func (t *Target) reasonFor(path string) string {
 }
 
 // announcement matches the lines of a healthy agent that look like its errors.
-var announcement = regexp.MustCompile(`^==> (Starting|Log data|Consul agent running|Caught signal|Gracefully|Newer Consul)`)
+var announcement = regexp.MustCompile(
+	`^==> (Starting|Log data|Consul agent running|Caught signal|Gracefully|Newer Consul)`)
 
 // dataError matches the failures of a start that are about the server's data.
 var dataError = regexp.MustCompile(`(?i)bolt|corrupt|checksum|keyring|snapshots|server metadata|refusing to rejoin|` +

@@ -15,8 +15,9 @@ import (
 	"github.com/sunder-dev/sunder/targets/internal/forms"
 )
 
-// This file decides what becomes of each setting of a deployment. Members get a setting in the form that the user wrote,
-// so that etcd itself judges it. sunder keeps back only what would leave the test cluster, and what etcd would ignore.
+// This file decides what becomes of each setting of a deployment. Members get a setting in the form that the user
+// wrote, so that etcd itself judges it. sunder keeps back only what would leave the test cluster, and what etcd would
+// ignore.
 
 // The sections of a configuration file about TLS.
 const (

@@ -17,8 +17,8 @@ var (
 	// outside adds those that sunder sets itself. No file, flag or variable passes one of them to a member.
 	outside = slices.Concat(elsewhere, deploy.Filter{"name", "data-dir", "initial-cluster", "*-urls", "log-outputs"})
 	// placedSettings are the settings of a user's files that sunder replaces with those of the run.
-	placedSettings = deploy.Filter(strings.Fields(`name data-dir initial-cluster initial-cluster-state initial-cluster-token
-		listen-peer-urls listen-client-urls initial-advertise-peer-urls advertise-client-urls`))
+	placedSettings = deploy.Filter(strings.Fields(`name data-dir initial-cluster initial-cluster-state
+		initial-cluster-token listen-peer-urls listen-client-urls initial-advertise-peer-urls advertise-client-urls`))
 	// logFormats and dropped are the settings that are left out of a user's files.
 	logFormats = deploy.Filter{"enable-log-rotation", "log-rotation-config-json", "log-format", "log-output"}
 	dropped    = slices.Concat(elsewhere, logFormats, deploy.Filter{"host-whitelist", "proxy", "proxy-*", "*crl-file"})

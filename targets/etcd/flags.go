@@ -59,7 +59,8 @@ var flagGroups = []struct {
 
 	{4, 5, textKind, `experimental-enable-v2v3 proxy`},
 	{4, 5, boolKind, `enable-v2`},
-	{4, 5, uintKind, `proxy-dial-timeout proxy-failure-wait proxy-read-timeout proxy-refresh-interval proxy-write-timeout`},
+	{4, 5, uintKind, `proxy-dial-timeout proxy-failure-wait proxy-read-timeout proxy-refresh-interval
+		proxy-write-timeout`},
 
 	{4, 6, textKind, `discovery discovery-proxy experimental-distributed-tracing-address
 		experimental-distributed-tracing-instance-id experimental-distributed-tracing-service-name`},

@@ -194,8 +194,7 @@ func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
 		return string(line), flagError.Match(line)
 	}
 	var said struct{ Msg, Error string }
-	isFailure := bytes.Contains(line, []byte(`"failed to verify flags"`)) || bytes.Contains(line, []byte(`"level":"fatal"`))
-	if !isFailure || json.Unmarshal(line, &said) != nil {
+	if !bytes.Contains(line, []byte("failed")) || json.Unmarshal(line, &said) != nil {
 		return "", false
 	}
 	// etcd reports every error of its start as a failed discovery.

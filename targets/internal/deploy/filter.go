@@ -22,8 +22,8 @@ var (
 	plainValue = regexp.MustCompile(`^(?i:true|false|-?\d{1,19}|(\d+(\.\d+)?(ns|us|ms|s|m|h))+)$`)
 )
 
-// MayNamePlace reports whether a setting that sunder does not know, such as one of a newer release, could lead a node out
-// of its run. Only a boolean, a number or a duration under an innocent name cannot.
+// MayNamePlace reports whether a setting that sunder does not know, such as one of a newer release, could lead a node
+// out of its run. Only a boolean, a number or a duration under an innocent name cannot.
 func MayNamePlace(name, value string) bool {
 	return placeInName.MatchString(name) || !plainValue.MatchString(value)
 }
