@@ -150,6 +150,9 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 		r.problems = append(r.problems,
 			errors.New("data_dir: Consul does not start without it; give all of the agent's files"))
 	}
+	if isRedacted(given.Text("encrypt")) {
+		r.warn("encrypt is a placeholder; the run has its own key, but Consul would not start with this file")
+	}
 	r.requireKnownValues(given)
 	return given, r.userConfig, deploy.Join(r.problems)
 }

@@ -269,3 +269,10 @@ func TestRejectionsAreRecognized(t *testing.T) {
 		require.Equal(t, want, ok, line)
 	}
 }
+
+func TestARedactedKeyIsWarnedOf(t *testing.T) {
+	target, err := deployedWith(t, deploy.Options{}, `encrypt = "<redacted>"`)
+	require.NoError(t, err)
+	require.NotEmpty(t, target.gossipKey)
+	require.Contains(t, strings.Join(target.Warnings(), ""), "Consul would not start with this file")
+}

@@ -126,6 +126,9 @@ var (
 	nodeUUID  = regexp.MustCompile(`(?i)^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?$`)
 )
 
+// isRedacted reports whether a user has put words in the place of a secret, as the manual's example does.
+func isRedacted(secret string) bool { return strings.ContainsAny(strings.TrimSpace(secret), " <") }
+
 // checkLeftOut returns the reasons why Consul would not start with the values of settings that servers do not get.
 func checkLeftOut(given deploy.Tree) (problems []error) {
 	check := func(path, expected string, ok func(text string) bool) {
@@ -138,7 +141,8 @@ func checkLeftOut(given deploy.Tree) (problems []error) {
 	}
 	check("encrypt", "a key from consul keygen; any key will do, because sunder replaces it", func(text string) bool {
 		key, err := base64.StdEncoding.DecodeString(text)
-		return err == nil && slices.Contains([]int{0, 16, 24, 32}, len(key))
+		valid := err == nil && slices.Contains([]int{0, 16, 24, 32}, len(key))
+		return valid || isRedacted(text)
 	})
 	check("bind_addr", "one IP address", func(text string) bool { return parseIP(text) != nil })
 	for _, path := range []string{"advertise_addr", "advertise_addr_wan"} {

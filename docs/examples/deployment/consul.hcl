@@ -9,7 +9,7 @@ bind_addr        = "192.0.2.11"
 bootstrap_expect = 3
 retry_join       = ["a.example", "b.example", "c.example"]
 retry_interval   = "1s"
-encrypt          = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=" # use the output of consul keygen
+encrypt          = "the output of consul keygen"
 
 performance {
   raft_multiplier = 1
