@@ -35,8 +35,9 @@ type runSpec struct {
 	unserved              bool          // the run records that the cluster did not recover, and continues
 	drain                 time.Duration // time spent waiting for a last call after the load has ended
 	cpuWait               *float64
-	failedStarts          int    // of n2 during recovery
-	exitReason            string // of these starts
+	failedStarts          int            // of n2 during recovery
+	exitReason            string         // of these starts
+	told                  []history.Told // by n2, before these starts
 }
 
 type faultSpec struct {
@@ -164,6 +165,11 @@ func (r runSpec) history(t *testing.T) *history.History {
 	say(history.FMachine, r.machine)
 	say(history.FPhase, history.PhaseRecover)
 	now += r.slow
+	for _, told := range r.told {
+		value, err := json.Marshal(told)
+		require.NoError(t, err)
+		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FTold, Node: "n2", Value: value})
+	}
 	for range r.failedStarts {
 		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FExit, Node: "n2",
 			Value: json.RawMessage(fmt.Sprintf(`{"log":[%q]}`, r.exitReason))})

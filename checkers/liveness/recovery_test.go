@@ -124,6 +124,27 @@ func TestAMemberThatCannotRestart(t *testing.T) {
 	}
 }
 
+// An unreadable WAL is etcd's known bug only if the member has saved its snapshots in the wrong order.
+func TestAnOlderSnapshotNamesAFailedStart(t *testing.T) {
+	const wal = "failed to read WAL, cannot be repaired"
+	received := history.Told{What: history.ToldInstalledSnapshot, SnapshotIndex: 933}
+	older := history.Told{What: history.ToldSavedSnapshot, SnapshotIndex: 750}
+	for _, tt := range []struct {
+		told         []history.Told
+		reason, want string
+	}{
+		{[]history.Told{received, older}, wal, "older-snapshot-saved-last"},
+		{[]history.Told{older, received}, wal, unreadableWAL},
+		{[]history.Told{received, older}, "bad database", "bad-database"},
+	} {
+		r := passingRun()
+		r.recovers, r.failedStarts, r.exitReason, r.told = false, 5, tt.reason, tt.told
+		got := checktest.Check(t, "recovery", r.history(t))
+		require.Equal(t, checking.Invalid, got.Verdict, got.Why)
+		require.Equal(t, tt.want, got.Findings[0].Variant)
+	}
+}
+
 // A free lock that no client can acquire is a failure to recover.
 func TestLocksThatAreNeverFree(t *testing.T) {
 	for _, c := range []struct {

@@ -16,6 +16,9 @@ import (
 // minStarts is how many starts of a member must fail on the healed cluster to show that it cannot start.
 const minStarts = 3
 
+// unreadableWAL is the variant of a failed start that is a known bug only after [excuse.OlderSnapshot].
+const unreadableWAL = "failed-to-read-wal-cannot-be-repaired"
+
 // judgeExits checks the recovery of a healed cluster whose nodes exited unexpectedly. A member that exits at every
 // start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
 func judgeExits(h *history.History, healed time.Duration) checking.Result {
@@ -66,6 +69,9 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		proof[0].Culprit = true
 		f := checking.NewFinding(checking.Anomaly{Name: checking.NoRestart, Why: r.Why}, "", proof...)
 		f.Variant = gist(line)
+		if f.Variant == unreadableWAL && excuse.For(h).Covers(excuse.OlderSnapshot, node, first.At, first.At) {
+			f.Variant = "older-snapshot-saved-last"
+		}
 		r.Verdict, r.Ops, r.Findings = checking.Invalid, f.Events(), []checking.Finding{f}
 	}
 	return r

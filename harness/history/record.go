@@ -253,8 +253,8 @@ type LastCall struct {
 
 // Told is a protocol step that a node logged. Coverage goals and explanations use it, but no verdict depends on it.
 type Told struct {
-	// What is "candidate", "vote", "follower", "sends-snapshot" or "installed-snapshot". It is "bug-triggered" if a
-	// planted bug has changed a decision of the node.
+	// What is "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot" or "saved-snapshot". It is
+	// "bug-triggered" if a planted bug has changed a decision of the node.
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
 	// For is the node that a vote is for; empty if the log line does not say.
@@ -263,6 +263,8 @@ type Told struct {
 	// if the log line does not say.
 	LastIndex uint64 `json:"last_index,omitempty"`
 	LastTerm  uint64 `json:"last_term,omitempty"`
+	// SnapshotIndex is the index of a snapshot that the node has installed or saved; 0 if the log line does not say.
+	SnapshotIndex uint64 `json:"snapshot_index,omitempty"`
 	// Bug names the planted bug of "bug-triggered".
 	Bug string `json:"bug,omitempty"`
 }
@@ -270,6 +272,10 @@ type Told struct {
 // ToldBugTriggered is the value of [Told].What with which a node reports that a planted bug has changed one of its
 // decisions, for the first time since it started. It is not a step of the protocol, and only scores use it.
 const ToldBugTriggered = "bug-triggered"
+
+// ToldSavedSnapshot is the value of [Told].What with which a node reports that it has stored a snapshot of its own
+// state. That is not a step of the protocol either; it helps to tell known bugs apart.
+const ToldSavedSnapshot = "saved-snapshot"
 
 // The protocol steps that are values of [Told].What.
 const (

@@ -105,18 +105,21 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 }
 
 // logEvents matches the log messages about elections and snapshots (raft/raft.go, rafthttp/snapshot_sender.go). A
-// pattern's group, if any, captures the term.
+// pattern's groups, if any, capture the term and the index of a snapshot.
 var logEvents = []struct {
 	what string
 	text *regexp.Regexp
 }{
-	{history.ToldCandidate, regexp.MustCompile(`^[0-9a-f]+ became candidate at term (\d+)$`)},
-	{history.ToldFollower, regexp.MustCompile(`^[0-9a-f]+ became follower at term (\d+)$`)},
-	{history.ToldVote, regexp.MustCompile(`^[0-9a-f]+ \[.*\] cast MsgVote for [0-9a-f]+ \[.*\] at term (\d+)$`)},
+	{history.ToldCandidate, regexp.MustCompile(`^[0-9a-f]+ became candidate at term (?P<term>\d+)$`)},
+	{history.ToldFollower, regexp.MustCompile(`^[0-9a-f]+ became follower at term (?P<term>\d+)$`)},
+	{
+		history.ToldVote,
+		regexp.MustCompile(`^[0-9a-f]+ \[.*\] cast MsgVote for [0-9a-f]+ \[.*\] at term (?P<term>\d+)$`),
+	},
 	{history.ToldSendsSnapshot, regexp.MustCompile(`^sending database snapshot$`)},
 	{
 		history.ToldInstalledSnapshot,
-		regexp.MustCompile(`^[0-9a-f]+ \[.*\] restored snapshot \[index: \d+, term: (\d+)\]$`),
+		regexp.MustCompile(`^[0-9a-f]+ \[.*\] restored snapshot \[index: (?P<index>\d+), term: (?P<term>\d+)\]$`),
 	},
 }
 
@@ -130,20 +133,28 @@ func (t *Target) Tells() (all []string) {
 
 // Tell implements [target.StepParser].
 func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
-	var said struct{ Msg string }
+	var said struct {
+		Msg           string
+		SnapshotIndex uint64 `json:"snapshot-index"`
+	}
 	if json.Unmarshal(line, &said) != nil {
 		return told, false
+	}
+	if said.Msg == "saved snapshot to disk" {
+		return history.Told{What: history.ToldSavedSnapshot, SnapshotIndex: said.SnapshotIndex}, true
 	}
 	for _, one := range logEvents {
 		m := one.text.FindStringSubmatch(said.Msg)
 		if m == nil {
 			continue
 		}
-		told.What = one.what
-		if len(m) > 1 {
-			told.Term, _ = strconv.ParseUint(m[1], 10, 64) // fails only on overflow
+		number := func(group string) (n uint64) {
+			if i := one.text.SubexpIndex(group); i > 0 {
+				n, _ = strconv.ParseUint(m[i], 10, 64) // fails only on overflow
+			}
+			return n
 		}
-		return told, true
+		return history.Told{What: one.what, Term: number("term"), SnapshotIndex: number("index")}, true
 	}
 	return told, false
 }

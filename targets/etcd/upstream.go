@@ -145,6 +145,10 @@ var upstreamBugs = []target.UpstreamBug{
 		Narrow: true, Signatures: []string{"kv/wrong-answer/early-expiry-of-reused-id"},
 	},
 	{
+		Ref: "an unreported etcd bug", About: "a member cannot restart if it saved an older snapshot after a received one",
+		Since: "v3.7.0", Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"},
+	},
+	{
 		Ref: "what remains of etcd#20615", About: "a keep-alive can succeed although its lease expires meanwhile",
 		Narrow: true, Signatures: []string{
 			"lease/broken-lease/early-expiry-during-renewal", "lease/broken-lease/two-leases-during-renewal",

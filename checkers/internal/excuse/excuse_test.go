@@ -52,6 +52,18 @@ func exited(at time.Duration, log ...string) event {
 
 func exitedEarly(l *Ledger) { said(&l.notes.EarlyExits, "n1", 10*s, history.Exit{}) }
 
+func installed(index uint64, at time.Duration) event {
+	return func(l *Ledger) {
+		said(&l.notes.Told, "n1", at, history.Told{What: history.ToldInstalledSnapshot, SnapshotIndex: index})
+	}
+}
+
+func saved(index uint64, at time.Duration) event {
+	return func(l *Ledger) {
+		said(&l.notes.Told, "n1", at, history.Told{What: history.ToldSavedSnapshot, SnapshotIndex: index})
+	}
+}
+
 func snapshot(at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldInstalledSnapshot}) }
 }
@@ -303,6 +315,10 @@ func TestBoundaries(t *testing.T) {
 			needs(exited(s), nothing, won("n1", 2, 5*s)),
 		},
 		SecondSnapshot: {begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s))},
+		OlderSnapshot: {
+			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
+			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
+		},
 		RacingCandidacy: {
 			decides(CandidacyRaced(request, answer(2, 5*s+s/10), s), CandidacyRaced(request, answer(2, 5*s+s/10+1), s)),
 			decides(CandidacyRaced(request, answer(2, 5*s), 5*s), CandidacyRaced(request, answer(2, 5*s), 5*s+1)),

@@ -253,3 +253,28 @@ func (l *Ledger) RestartedTimer(item int, from, to, lasts time.Duration) bool {
 	}
 	return l.countIf(to <= from+lasts, TimerRestart, item)
 }
+
+// olderSnapshots returns the periods in which the last snapshot that a node has stored is not its newest.
+func olderSnapshots(l *Ledger) (all []Window) {
+	received := map[string]history.Said[history.Told]{} // by node: the last installed snapshot
+	open := map[string]int{}                            // by node: an index of all
+	for _, t := range l.notes.Told {
+		saved := t.What.What == history.ToldSavedSnapshot
+		if !saved && t.What.What != history.ToldInstalledSnapshot {
+			continue
+		}
+		if i, ok := open[t.Node]; ok {
+			all[i].To = t.At
+			delete(open, t.Node)
+		}
+		newer := received[t.Node]
+		switch {
+		case !saved:
+			received[t.Node] = t
+		case t.What.SnapshotIndex < newer.What.SnapshotIndex && t.At <= after(l.ended(t.Node, newer.At), margin):
+			open[t.Node] = len(all)
+			all = append(all, Window{Node: t.Node, From: t.At, To: history.Never})
+		}
+	}
+	return all
+}

@@ -500,6 +500,15 @@ var (
 		Period:   "until the process ends",
 		Why:      "etcd deletes the first snapshot, which it may not have applied.",
 	})
+	OlderSnapshot = rule(Rule{
+		Name: "older-snapshot", Effect: Attributed, windows: olderSnapshots,
+		Checkers: []string{"recovery"},
+		Event:    "a node saves a snapshot that is older than one that it has received",
+		Anomaly:  "it cannot read its WAL at a start (variant older-snapshot-saved-last)",
+		Node:     "that node",
+		Period:   "until its next snapshot",
+		Why:      "etcd 3.7 starts from the last snapshot in its WAL, and not from the newest.",
+	})
 	RemovedMember = rule(Rule{
 		Name: "removed-member", Effect: Attributed, windows: removals,
 		Checkers: []string{"log"},
