@@ -348,8 +348,8 @@ func TestStoredInputs(t *testing.T) {
 		t.Chdir(dir)
 		for flags, setting := range map[string]history.Setting{
 			"--target etcd --auth --server-config etcd.yaml --hosts hosts.yaml": {Name: "quota-backend-bytes", Value: "4294967296"},
-			"--target consul --server-config consul.hcl --accept accept.yaml":   {Name: "autopilot.cleanup_dead_servers", Value: "false"},
-			"--target consul --server-config consul.json":                       {Name: "performance.raft_multiplier", Value: "2"},
+			"--target consul --server-config consul.hcl --accept accept.yaml":   {Name: "autopilot.cleanup_dead_servers", Value: "false", Unverified: true},
+			"--target consul --server-config consul.json":                       {Name: "performance.raft_multiplier", Value: "2", Unverified: true},
 		} {
 			setting.Source = history.FromFile
 			_, test := planRun(t, strings.Fields(flags)...)

@@ -133,23 +133,26 @@ func (t *Target) Settings() (all []history.Setting) {
 	if c == nil {
 		return nil
 	}
+	placed := t.placed(anyPlacement)
+	own := map[string]string{} // by flag
+	for _, pair := range c.own(placed, anyPlacement.DataDir) {
+		flag := pair[0]
+		if !slices.Contains(placed, pair) { // those differ between members
+			own[flag] = pair[1]
+		}
+		if _, given := c.find(flag); !given {
+			all = append(all, history.Setting{Name: flag, Value: own[flag], Source: history.FromSunder})
+		}
+	}
 	for _, s := range c.settings {
 		listed := history.Setting{Name: s.listedName(), Source: s.source, Reason: s.reason, Unverified: s.unverified}
-		if s.source == history.FromFile {
+		switch s.source {
+		case history.FromFile:
 			listed.Value = foreign.Clip(s.listedValue(), deploy.MaxValue)
+		case history.FromSunder:
+			listed.Value = own[s.flag]
 		}
 		all = append(all, listed)
-	}
-	placed := t.placed(anyPlacement)
-	for _, pair := range c.own(placed, anyPlacement.DataDir) {
-		if _, given := c.find(pair[0]); given {
-			continue
-		}
-		added := history.Setting{Name: pair[0], Source: history.FromSunder}
-		if !slices.Contains(placed, pair) { // those differ between members
-			added.Value = pair[1]
-		}
-		all = append(all, added)
 	}
 	for _, o := range c.leftOut {
 		all = append(all, history.Setting{Name: o.Name, Source: history.Removed, Reason: o.Reason})
