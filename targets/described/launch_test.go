@@ -214,7 +214,7 @@ func TestAMemberThatHasJoinedIsNotStartedAgain(t *testing.T) {
 			defer func() { require.NoError(t, cluster.Close()) }()
 			require.NoError(t, cluster.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 			if c.breaks {
-				_, err := http.Get("http://" + cluster.Node("n2").Addr("client") + "/break")
+				_, err := http.Get("http://" + cluster.Node("n2").Addr("client") + "/break") //nolint:bodyclose // the node exits instead of answering
 				require.Error(t, err)
 			}
 			require.ErrorContains(t, cluster.Serving(t.Context()), "n2 exited unexpectedly")

@@ -74,8 +74,8 @@ func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 	}
 	provider, err := caught(func() (*testcontainers.DockerProvider, error) {
 		// With a default network named, the library does not create one of its own, which nothing would remove.
-		return testcontainers.NewDockerProvider(
-			testcontainers.WithDefaultBridgeNetwork("bridge"), testcontainers.DefaultNetwork("bridge"))
+		network := testcontainers.DefaultNetwork("bridge") //nolint:staticcheck // deprecated, but nothing replaces it
+		return testcontainers.NewDockerProvider(testcontainers.WithDefaultBridgeNetwork("bridge"), network)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("testcontainers: %w", err)

@@ -217,7 +217,7 @@ func (o *options) find(
 	}
 	if os.Getenv("SUDO_USER") != "" {
 		return "", "", fmt.Errorf("%s %s is not built yet, and Go is not on the PATH, which sudo replaces; "+
-			`if Go is installed, use: sudo env "PATH=$PATH" sunder ...`, recipe.Name, recipe.Version)
+			`if Go is installed, begin the command with: sudo env "PATH=$PATH" sunder`, recipe.Name, recipe.Version)
 	}
 	return "", "", fmt.Errorf("%s %s is not installed, and building it needs Go (https://go.dev/dl); "+
 		"'sunder build %s@%s' on a similar machine builds a binary that you can pass with --program",
