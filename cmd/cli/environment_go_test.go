@@ -36,7 +36,7 @@ const runWithFailpoints = "--fleet netns --nemesis clock,failpoint:stall=500ms/1
 func TestEnvironmentOlderGo(t *testing.T) {
 	needTools(t, "/usr/lib/go/bin/go")
 	i := staticInstallation(t).withGo("/usr/lib/go")
-	older := i.goEnv("local", "GOVERSION")
+	older := lastLine(i.with("GOTOOLCHAIN=local").tool("/usr/lib/go/bin/go", "env", "GOVERSION"))
 	if version.Compare(older, "go1.21") < 0 {
 		require.Contains(t, i.sunder(child.Error, "build", "etcd"), older+", which cannot run other versions; install")
 		return
