@@ -375,13 +375,17 @@ func (s *shell) restore(hidden map[string]*variable) {
 }
 
 func (s *shell) callFunction(f function, args []Value) {
-	outerArgs, outerSource, outerShadowed := s.args, s.source, s.shadowed
+	outerArgs := s.args
+	outerSource := s.source
+	outerShadowed := s.shadowed
 	s.args = args
 	s.source = f.source
 	s.shadowed = map[string]*variable{}
 	s.body(func() { s.statements([]*syntax.Stmt{f.body}) })
 	s.restore(s.shadowed)
-	s.args, s.source, s.shadowed = outerArgs, outerSource, outerShadowed
+	s.args = outerArgs
+	s.source = outerSource
+	s.shadowed = outerShadowed
 }
 
 // external follows a command that is another program.
