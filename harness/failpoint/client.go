@@ -34,7 +34,7 @@ func New(dial func(ctx context.Context) (net.Conn, error)) *Client {
 
 // Points returns all failpoints of the process, sorted by name.
 func (c *Client) Points(ctx context.Context) (points []Point, err error) {
-	answer, err := c.ask(ctx, http.MethodGet, nil)
+	answer, err := c.ask(ctx, http.MethodGet, "/", nil)
 	if err == nil {
 		err = read(answer, &points)
 	}
@@ -42,6 +42,16 @@ func (c *Client) Points(ctx context.Context) (points []Point, err error) {
 		return nil, fmt.Errorf("list failpoints: %w", err)
 	}
 	return points, nil
+}
+
+// Stacks returns the stacks of all goroutines. Unlike a signal, it leaves the process running.
+func (c *Client) Stacks(ctx context.Context) ([]byte, error) {
+	answer, err := c.ask(ctx, http.MethodGet, stacksPath, nil)
+	if err != nil {
+		return nil, fmt.Errorf("ask for stacks: %w", err)
+	}
+	defer answer.Close()
+	return io.ReadAll(io.LimitReader(answer, maxAnswerBytes))
 }
 
 // ErrNotReached says that a trap has caught nothing.
@@ -54,7 +64,7 @@ func (c *Client) Set(ctx context.Context, trap Trap) (wait func() (string, error
 	if err != nil {
 		return nil, err
 	}
-	answer, err := c.ask(ctx, http.MethodPost, body)
+	answer, err := c.ask(ctx, http.MethodPost, "/", body)
 	if err != nil {
 		return nil, fmt.Errorf("set failpoints: %w", err)
 	}
@@ -75,8 +85,8 @@ func (c *Client) Set(ctx context.Context, trap Trap) (wait func() (string, error
 }
 
 // ask returns the body of an answer once its header has arrived.
-func (c *Client) ask(ctx context.Context, method string, body []byte) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "http://failpoints/", bytes.NewReader(body))
+func (c *Client) ask(ctx context.Context, method, path string, body []byte) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "http://failpoints"+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -90,9 +100,6 @@ func (c *Client) ask(ctx context.Context, method string, body []byte) (io.ReadCl
 	}
 	return resp.Body, nil
 }
-
-// maxAnswerBytes limits the size of an answer.
-const maxAnswerBytes = 16 << 20
 
 // read decodes an answer, and closes it.
 func read[T any](answer io.ReadCloser, into *T) error {

@@ -64,6 +64,13 @@ func TestHoldLastsAsLongAsTheTrap(t *testing.T) {
 	require.ErrorIs(t, <-resumed, context.Canceled)
 }
 
+func TestStacks(t *testing.T) {
+	client, _ := serve(t, &Process{})
+	text, err := client.Stacks(t.Context())
+	require.NoError(t, err)
+	require.Contains(t, string(text), "failpoint.TestStacks(")
+}
+
 func TestNoTrapIsLeftBehind(t *testing.T) {
 	p := Serve()
 	site := p.Add(Point{Name: "7", CanFail: true})

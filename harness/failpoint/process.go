@@ -30,16 +30,22 @@ type Point struct {
 	CanFail bool `json:"can_fail,omitempty"`
 	// Wakes says that a goroutine has just been woken here by a message or a timer, and has not acted on it yet.
 	Wakes bool `json:"wakes,omitempty"`
+	// Traced is the [Trap].Inside of the last trace that saw a goroutine pass it.
+	Traced string `json:"traced,omitempty"`
 }
 
 // Trap catches the first goroutine that reaches any of some failpoints, and no other.
 type Trap struct {
 	// After has the failpoints by name, each with the time after which it begins to catch.
 	After map[string]time.Duration `json:"after_ns"`
-	// Inside is a word in lower case. For the first InsideFor, the trap catches only a goroutine that has a function
-	// with this word in its name on its stack. Many callers share a failpoint, so its name cannot select them.
+	// Inside is a word in lower case, or several with "|" between them. For the first InsideFor, the trap catches only
+	// a goroutine that has a function with such a word in its name on its stack. Many callers share a failpoint, so its
+	// name cannot select them.
 	Inside    string        `json:"inside,omitempty"`
 	InsideFor time.Duration `json:"inside_for_ns,omitempty"`
+	// Trace is how long the process notes in [Point].Traced which failpoints, armed or not, such goroutines pass. The
+	// trace outlasts the trap, but ends when another one begins.
+	Trace time.Duration `json:"trace_ns,omitempty"`
 	// Stall is how long the goroutine is held. The rest of the process continues.
 	Stall time.Duration `json:"stall_ns,omitempty"`
 	// Hold holds the goroutine for as long as the trap is set, before Stall begins.
@@ -51,7 +57,8 @@ type Trap struct {
 // Process has the failpoints of a process, and serves them to a [Client].
 type Process struct {
 	started time.Time
-	armed   atomic.Bool // there are traps; without any, a failpoint takes no lock
+	armed   atomic.Bool                 // there are traps; without any, a failpoint takes no lock
+	tracing atomic.Pointer[stackFilter] // nil without a trace
 
 	mu    sync.Mutex
 	sites []*Site
@@ -62,6 +69,7 @@ type Process struct {
 type setTrap struct {
 	Trap
 	since  time.Time
+	filter *stackFilter
 	caught chan string   // has room for the name of the failpoint
 	told   chan struct{} // closed once the client knows that name, or is gone; with Hold, only when it is gone
 }
@@ -80,6 +88,7 @@ type Site struct {
 	process *Process
 	point   Point
 	passed  atomic.Uint64
+	traced  atomic.Pointer[stackFilter]
 }
 
 // Add adds a failpoint.
@@ -94,13 +103,16 @@ func (p *Process) Add(point Point) *Site {
 // Reach is what the code calls at the failpoint. It reports whether the code is to return an error.
 func (s *Site) Reach() (fail bool) {
 	s.passed.Add(1)
+	if f := s.process.tracing.Load(); f != nil && s.traced.Load() != f && f.matchesCaller() {
+		s.traced.Store(f)
+	}
 	if !s.process.armed.Load() {
 		return false
 	}
 	t := s.process.take(func(t *setTrap) bool {
 		after, ok := t.After[s.point.Name]
 		age := time.Since(t.since)
-		return ok && age >= after && (age >= t.InsideFor || inside(t.Inside))
+		return ok && age >= after && (age >= t.InsideFor || t.filter.matchesCaller())
 	})
 	if t == nil {
 		return false
@@ -111,16 +123,36 @@ func (s *Site) Reach() (fail bool) {
 	return t.Fail
 }
 
-// inside reports whether the name of one of its nearest 64 callers, in lower case, contains a word.
-func inside(word string) bool {
+// stackFilter recognizes the goroutines that a [Trap].Inside describes.
+type stackFilter struct {
+	inside string
+	// known has the result for each program counter. Looking up names at every pass would slow a busy server down.
+	known sync.Map
+}
+
+// matchesCaller reports whether one of the nearest 64 callers has one of the words in its name.
+func (f *stackFilter) matchesCaller() bool {
 	var callers [64]uintptr
-	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
-	for {
-		frame, more := frames.Next()
-		if found := strings.Contains(strings.ToLower(frame.Function), word); found || !more {
-			return found
+	for _, pc := range callers[:runtime.Callers(2, callers[:])] {
+		found, ok := f.known.Load(pc)
+		if !ok {
+			found = f.matches(pc)
+			f.known.Store(pc, found)
+		}
+		if found.(bool) {
+			return true
 		}
 	}
+	return false
+}
+
+// matches looks at one frame. Callers gives an inlined function a program counter of its own.
+func (f *stackFilter) matches(pc uintptr) bool {
+	frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
+	name := strings.ToLower(frame.Function)
+	return slices.ContainsFunc(strings.Split(f.inside, "|"), func(word string) bool {
+		return strings.Contains(name, word)
+	})
 }
 
 // set sets a trap.
@@ -128,6 +160,11 @@ func (p *Process) set(trap Trap) *setTrap {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := &setTrap{Trap: trap, since: time.Now(), caught: make(chan string, 1), told: make(chan struct{})}
+	t.filter = &stackFilter{inside: trap.Inside}
+	if trap.Trace > 0 {
+		p.tracing.Store(t.filter)
+		time.AfterFunc(trap.Trace, func() { p.tracing.CompareAndSwap(t.filter, nil) })
+	}
 	p.traps = append(p.traps, t)
 	p.armed.Store(true)
 	return t
@@ -156,14 +193,29 @@ func (p *Process) points() []Point {
 	for i, s := range p.sites {
 		points[i] = s.point
 		points[i].Rate = float64(s.passed.Load()) / age
+		if f := s.traced.Load(); f != nil {
+			points[i].Traced = f.inside
+		}
 	}
 	slices.SortFunc(points, func(a, b Point) int { return strings.Compare(a.Name, b.Name) })
 	return points
 }
 
-// ServeHTTP answers a GET with the failpoints. A POST sets a [Trap]: the header of the answer says that it is set, and
-// the body where it has caught something. A trap lasts as long as its connection, so none is ever left behind.
+// stacksPath is where a process serves the stacks of its goroutines, in the format of a panic.
+const stacksPath = "/stacks"
+
+// maxAnswerBytes limits the size of an answer.
+const maxAnswerBytes = 16 << 20
+
+// ServeHTTP answers a GET with the failpoints or the stacks. A POST sets a [Trap]: the header of the answer says that
+// it is set, and the body where it has caught something. A trap lasts as long as its connection, so none is ever left
+// behind.
 func (p *Process) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == stacksPath {
+		text := make([]byte, maxAnswerBytes)
+		_, _ = w.Write(text[:runtime.Stack(text, true)]) // the client notices
+		return
+	}
 	if r.Method == http.MethodGet {
 		_ = json.NewEncoder(w).Encode(p.points()) // the client notices
 		return

@@ -36,6 +36,27 @@ func Bugs() []target.Bug {
 func tunedBugs() []target.Bug {
 	return []target.Bug{
 		{
+			Name: "etcd-follower-drops-writes", Layer: "raft", Source: "Lou et al., NSDI 2020",
+			About: "from index 500 on, a follower drops writes instead of forwarding them", Property: "recovery",
+			Edits: []programs.Edit{{
+				Module: raftModule, File: "raft.go",
+				Old: "		} else if r.disableProposalForwarding {\n",
+				New: "		} else if r.raftLog.committed > 500 && sunderSwitch(\"etcd-follower-drops-writes\") {\n" +
+					"			return nil\n		} else if r.disableProposalForwarding {\n",
+			}},
+		},
+		{
+			Name: "etcd-compact-hangs", Layer: "server", Source: "Lou et al., NSDI 2020",
+			About: "from index 500 on, no request for a compaction is answered", Property: "recovery",
+			Edits: []programs.Edit{{
+				Module: serverModule, File: "etcdserver/v3_server.go",
+				Old: "r *pb.CompactionRequest) (*pb.CompactionResponse, error) {\n",
+				New: "r *pb.CompactionRequest) (*pb.CompactionResponse, error) {\n" +
+					"	if s.getAppliedIndex() > 500 && sunderSwitch(\"etcd-compact-hangs\") {\n" +
+					"		<-ctx.Done()\n		return nil, ctx.Err()\n	}\n",
+			}},
+		},
+		{
 			Name: "etcd-apply-twice", Layer: "server", Source: "etcd-io/etcd#13514",
 			About: "after a restart, reapplies entries that are already in its database", Property: "state or linear",
 			Edits: []programs.Edit{{

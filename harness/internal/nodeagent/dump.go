@@ -41,3 +41,16 @@ func (s *Service) Dump(r DumpRequest, result *DumpResult) error {
 		return nil
 	})
 }
+
+// LiveStacks calls [nodehost.Node.LiveStacks].
+func (n *Node) LiveStacks(ctx context.Context) ([]byte, error) {
+	return ask[[]byte](ctx, n, "Node.LiveStacks")
+}
+
+// LiveStacks serves [Node.LiveStacks].
+func (s *Service) LiveStacks(id ContextID, text *[]byte) error {
+	return s.within(id, func(n *nodehost.Node, ctx context.Context) (err error) {
+		*text, err = n.LiveStacks(ctx)
+		return err
+	})
+}

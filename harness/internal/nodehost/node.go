@@ -174,11 +174,17 @@ func (n *Node) Failpoints(ctx context.Context) ([]failpoint.Point, error) {
 	return n.failpoints().Points(ctx)
 }
 
+// LiveStacks returns the stacks of a process that has failpoints, and leaves it running.
+func (n *Node) LiveStacks(ctx context.Context) ([]byte, error) { return n.failpoints().Stacks(ctx) }
+
 // SetTrap implements [node.FailpointSetter]. It converts the durations to the clock of the process, which measures
 // them.
 func (n *Node) SetTrap(ctx context.Context, t failpoint.Trap) (wait func() (string, error), err error) {
 	by := time.Duration(max(n.config.Speed, 1))
-	t.After, t.InsideFor, t.Stall = maps.Clone(t.After), t.InsideFor*by, t.Stall*by
+	t.InsideFor *= by
+	t.Trace *= by
+	t.Stall *= by
+	t.After = maps.Clone(t.After)
 	for name := range t.After {
 		t.After[name] *= by
 	}
