@@ -109,14 +109,11 @@ const restartInterval = time.Second
 
 // restartExited returns when ctx ends, or a restart fails. If the run tolerates known bugs, it restarts exited nodes
 // meanwhile, as a process supervisor would. A tolerated panic would otherwise leave the rest of the run without that
-// node, and with little to test.
+// node, and with little to test. Any run restarts a node that a fault gave a reason to exit.
 func (p *loadPhase) restartExited(ctx context.Context) error {
 	for wait.Sleep(ctx, restartInterval) {
-		if !p.tolerant {
-			continue
-		}
 		restarting, cancel := context.WithTimeout(context.WithoutCancel(ctx), streams.HealTimeout)
-		err := p.faults.Cluster.RestartExited(restarting)
+		err := p.faults.Cluster.RestartExited(restarting, p.tolerant)
 		cancel()
 		if err != nil {
 			return err

@@ -15,35 +15,56 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 var diskErrorVariants = []string{
 	string(node.SyncFails), string(node.ReadsFail), string(node.WritesFail), string(node.DiskFull),
 }
 
+// allDiskErrors also has the [singleErrors], which are injected only by name, and by a search.
+var allDiskErrors = slices.Concat(diskErrorVariants, singleErrors)
+
 // diskError makes disk calls fail. A server may then exit, as etcd does, or continue, but it must not acknowledge data
 // that it could not write. To test that, a power failure follows, so the server restarts with only its synced data.
-var diskError = nodeFamily("disk-error", Family{
-	About:  "fail one fsync, fail all reads or writes, or fill the disk; a power failure follows",
-	Shapes: diskErrorVariants,
+// No kill follows a single error; see [failCall].
+var diskError = newFamily(Family{
+	About:  "fail disk calls before a power failure, or fail a single call and let the server run on",
+	Shapes: allDiskErrors,
 	Aims:   anyNodes,
 	Rare:   true,
-	Deeds: fault.ActionKinds{"fail-disk": nodeAction(fault.ActionKind{
+	Deeds: fault.ActionKinds{"fail-call": failCall, "fail-disk": nodeAction(fault.ActionKind{
 		About: "fail disk calls, then kill the nodes and drop their unsynced writes",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},
 	}, func(nodes []string, s diskErrorSettings) (impact history.Impact, err error) {
 		switch {
-		case !slices.Contains(diskErrorVariants, string(s.Error)):
-			return impact, fmt.Errorf("unknown disk error %q; choose from %s", s.Error, strings.Join(diskErrorVariants, ", "))
+		case !slices.Contains(allDiskErrors, string(s.Error)):
+			return impact, fmt.Errorf("unknown disk error %q; choose from %s", s.Error, strings.Join(allDiskErrors, ", "))
 		case s.For < 0 || s.For > fault.Duration(maxDiskErrorTime):
 			return impact, fmt.Errorf(`"for" must be between 0s and %v, got %v`, maxDiskErrorTime, time.Duration(s.For))
 		}
-		return history.Impact{Down: nodes, Disk: nodes}, nil
+		return history.Impact{Down: nodes, Disk: nodes, Full: ifFull(s.Error, nodes)}, nil
 	}, failDisks)},
-}, func(r *rand.Rand, variant string) any {
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
+	variant = random.Or(r, variant, diskErrorVariants)
+	if slices.Contains(singleErrors, variant) && !slices.Contains(v.Can, capability.ReadOnlyAfterError) {
+		sel = random.Or(r, sel, singleNode)
+		hit := running(r, v, sel)
+		return nodeFault("disk-error", variant, sel, hit[:min(1, len(hit))], "fail-call", randomCall(r, variant))
+	}
+	sel = selector.Choose(r, v, sel, anyNodes)
 	runOn := time.Duration(random.LogUniform(r, 10, 1000)) * time.Millisecond
-	return diskErrorSettings{Error: node.DiskError(variant), For: fault.Duration(runOn)}
+	settings := diskErrorSettings{Error: node.DiskError(variant), For: fault.Duration(runOn)}
+	return nodeFault("disk-error", variant, sel, running(r, v, sel), "fail-disk", settings)
 })
+
+// ifFull returns the nodes if the error is a lack of space.
+func ifFull(how node.DiskError, nodes []string) []string {
+	if how == node.DiskFull || how == node.FullOnce || how == node.ShortWrite {
+		return nodes
+	}
+	return nil
+}
 
 func failDisks(ctx context.Context, in *fault.Injection, nodes []string, s diskErrorSettings) error {
 	var mu sync.Mutex

@@ -82,6 +82,7 @@ func Default() Families {
 		"partition":       partition,
 		"hold":            holdLinks,
 		"hold-connection": holdConnection,
+		"reset":           reset,
 		"freeze":          newFreeze(nil),
 		"large-entry":     largeEntry,
 		"kill":            kill,

@@ -38,6 +38,7 @@ const (
 
 // Exits returns the first few exits of each node that the results do not account for, with their last log lines. A
 // panic accounts for the exit that follows it, even if it is tolerated, and a failure to restart for those of its node.
+// An injected error accounts for a deliberate exit.
 func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 	notes, excuses := h.Notes(), excuse.For(h)
 	var reported, tolerated []checking.Finding
@@ -57,7 +58,7 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 			return f.Anomaly.Name == checking.NoRestart && slices.Contains(f.Nodes, e.Node)
 		})
 		panicked := slices.ContainsFunc(panicsBefore(e, notes, excuses), isFinding)
-		if panicked || cannotRestart || listed[e.Node] == exitsPerNode {
+		if panicked || cannotRestart || excuses.ExitedOnPurpose(e) || listed[e.Node] == exitsPerNode {
 			continue
 		}
 
@@ -71,7 +72,8 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 	return exits
 }
 
-// unexplainedExits returns the exits of nodes, except those that follow a panic that is tolerated or accepted.
+// unexplainedExits returns the exits of nodes, except those that follow a panic that is tolerated or accepted, and
+// deliberate ones after an injected error.
 func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Ledger) []history.Said[history.Exit] {
 	notes := h.Notes()
 	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
@@ -81,7 +83,7 @@ func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Le
 				return true
 			}
 		}
-		return false
+		return excuses.ExitedOnPurpose(e)
 	})
 }
 

@@ -26,6 +26,9 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 		if a.What.What == dataRace && summedUp(a.Node, notes.Alarms[i+1:]) {
 			continue
 		}
+		if excuses.GaveUp(a) {
+			continue
+		}
 		mistake := strings.HasPrefix(a.What.What, dataRace) || a.What.What == "memory error" // no disk fault excuses these
 		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk, excuse.EarlyJoin) {
 			bad = append(bad, a)

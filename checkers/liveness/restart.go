@@ -23,13 +23,15 @@ const unreadableWAL = "failed-to-read-wal-cannot-be-repaired"
 // start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
 func judgeExits(h *history.History, healed time.Duration) checking.Result {
 	notes := h.Notes()
-	r := checking.Unknownf("%s exited unexpectedly, so not all members were up", prose.Quote(notes.Exits[0].Node)).
+	excuses := excuse.For(h)
+	unexpected := slices.DeleteFunc(slices.Clone(notes.Exits), excuses.ExitedOnPurpose)
+	r := checking.Unknownf("%s exited unexpectedly, so not all members were up", prose.Quote(unexpected[0].Node)).
 		Because(checking.NodeExited)
 	if notes.Recovery == nil || notes.Recovery.Served || h.End()-healed < excuse.RecoverWithin(notes) {
 		return r
 	}
 	for _, node := range notes.MembersAt(h.End()) {
-		exits := slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
+		exits := slices.DeleteFunc(slices.Clone(unexpected), func(e history.Said[history.Exit]) bool {
 			return e.Node != node || e.At < healed
 		})
 		if len(exits) < minStarts {
@@ -69,7 +71,7 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		proof[0].Culprit = true
 		f := checking.NewFinding(checking.Anomaly{Name: checking.NoRestart, Why: r.Why}, "", proof...)
 		f.Variant = gist(line)
-		if f.Variant == unreadableWAL && excuse.For(h).Covers(excuse.OlderSnapshot, node, first.At, first.At) {
+		if f.Variant == unreadableWAL && excuses.Covers(excuse.OlderSnapshot, node, first.At, first.At) {
 			f.Variant = "older-snapshot-saved-last"
 		}
 		r.Verdict, r.Ops, r.Findings = checking.Invalid, f.Events(), []checking.Finding{f}
@@ -120,5 +122,6 @@ func exitReason(notes *history.Notes, before, exit history.Said[history.Exit]) s
 func excuseExit(h *history.History, exit history.Said[history.Exit]) string {
 	excuses := excuse.For(h)
 	lack, _ := excuses.Find(excuse.ExhaustedMachine, exit.Node, exit.At, exit.At)
-	return prose.Printable(cmp.Or(excuses.Cause(exit.Node, excuse.DamagedData, excuse.MixedVersion), lack.Cause))
+	damage, _ := excuses.Find(excuse.DamagedData, exit.Node, exit.At, exit.At)
+	return prose.Printable(cmp.Or(damage.Cause, excuses.Cause(exit.Node, excuse.MixedVersion), lack.Cause))
 }

@@ -51,6 +51,7 @@ const (
 	// LinkHold and LinkHoldConnection mean that a link can keep back all its packets, or those of one TCP connection.
 	LinkHold           Name = "link.hold"
 	LinkHoldConnection Name = "link.hold-connection"
+	LinkReset          Name = "link.reset" // one TCP connection of a link can be reset
 	ClientCut          Name = "client.cut" // clients can be cut off from nodes that still reach each other
 )
 
@@ -92,6 +93,9 @@ const (
 	// QuotaAlarm means that members raise and clear, on request, an alarm that makes the cluster refuse writes; see
 	// target.QuotaAlarmer.
 	QuotaAlarm Name = "store.quota"
+	// ReadOnlyAfterError means that a member whose disk has returned an error refuses writes on purpose, until it is
+	// restarted. A restart then follows every injected error.
+	ReadOnlyAfterError Name = "store.read-only-after-error"
 	// ReplaceMember means that members can be removed and added; see target.MembershipChanger.
 	ReplaceMember Name = "member.replace"
 	// Clock means that members use their node's clock, if the fleet provides one.

@@ -23,7 +23,7 @@ func (in *Injection) impl() *control.Injection { return (*control.Injection)(in)
 // ErrAlreadyDown is returned by [Injection.Hold] if other faults have already taken all of the nodes down.
 var ErrAlreadyDown = control.ErrAlreadyDown
 
-// ErrNoConnection is the error of [Injection.Impair] if it should hold a connection, but found none in use.
+// ErrNoConnection is the error of [Injection.Impair] if it should hold or reset a connection, but found none in use.
 var ErrNoConnection = control.ErrNoConnection
 
 // Node returns a node to act on.
@@ -54,9 +54,13 @@ func (in *Injection) Stop(ctx context.Context, nodes ...string) error {
 	return in.impl().Stop(ctx, nodes...)
 }
 
+// RestartIfExits says that the action gives a node's current process a reason to exit. If it does, even after the heal,
+// the node is restarted. The exit is still recorded, and the checkers judge it by the action's impact.
+func (in *Injection) RestartIfExits(name string) { in.impl().RestartIfExits(name) }
+
 // Impair impairs links until the fault is healed, in addition to the impairments of other faults. It returns once the
 // effect is confirmed on every link that has a sender: by the fleet's counters or, for a delay, by measurement. A held
-// connection is confirmed on at least one link.
+// or reset connection is confirmed on at least one link.
 func (in *Injection) Impair(ctx context.Context, i node.Impairment, links ...node.Link) error {
 	return in.impl().Impair(ctx, i, links...)
 }

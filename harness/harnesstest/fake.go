@@ -334,7 +334,7 @@ func (f *Fake) Traffic(_ context.Context, links []node.Link) (map[node.Link]node
 		}{
 			{&t.Queued, f.state[l].Rate > 0}, {&t.Overtaken, f.state[l].Reorder > 0},
 			{&t.Duplicated, f.state[l].Duplicate > 0}, {&t.Corrupted, f.state[l].Corrupt > 0},
-			{&t.Stalled, f.state[l].HoldConnection > 0},
+			{&t.Stalled, f.state[l].HoldConnection > 0}, {&t.Resets, f.state[l].ResetConnection > 0},
 		} {
 			if c.bad {
 				*c.count = f.passed[l]
@@ -411,7 +411,7 @@ func (f *Fake) Can() []capability.Name {
 		capability.NodeKill, capability.NodeStop, capability.NodePause, capability.NodeUnplug,
 		capability.LinkCut, capability.LinkLoss, capability.LinkDelay, capability.LinkRate,
 		capability.LinkReorder, capability.LinkDuplicate, capability.LinkCorrupt, capability.ClientCut,
-		capability.LinkHold, capability.LinkHoldConnection,
+		capability.LinkHold, capability.LinkHoldConnection, capability.LinkReset,
 		capability.NodeWipe, capability.NodeRot, capability.NodeDisk, capability.NodeFileNames,
 		capability.NodeClock, capability.Clock, capability.TimeOfDay, capability.NodeFailpoint, capability.Failpoints,
 		capability.NodeRelaunch, capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact,

@@ -44,6 +44,13 @@ type Impact struct {
 	// Disk and Clock are the nodes with a disk fault or a clock fault.
 	Disk  []string `json:"disk,omitempty"`
 	Clock []string `json:"clock,omitempty"`
+	// Erring are nodes of Disk on which a single call fails, and which are not killed. They may exit on purpose, and are
+	// then restarted. Otherwise they must serve as before.
+	Erring []string `json:"erring,omitempty"`
+	// Full are nodes of Disk whose only error is a lack of space, which damages no data.
+	Full []string `json:"full,omitempty"`
+	// Reset are lossy links that lose nothing but one connection.
+	Reset []Link `json:"reset,omitempty"`
 	// Erased are nodes that lose data which they had synced. In Go, the default is the nodes that are down under an
 	// action that needs the capability node.wipe or node.rot.
 	Erased []string `json:"erased,omitempty"`
@@ -74,6 +81,9 @@ func (t Impact) And(other Impact) Impact {
 		Garbled:  slices.Concat(t.Garbled, other.Garbled),
 		Stranded: slices.Concat(t.Stranded, other.Stranded),
 		Erased:   slices.Concat(t.Erased, other.Erased),
+		Erring:   slices.Concat(t.Erring, other.Erring),
+		Full:     slices.Concat(t.Full, other.Full),
+		Reset:    slices.Concat(t.Reset, other.Reset),
 		Frozen:   slices.Concat(t.Frozen, other.Frozen),
 		Version:  slices.Concat(t.Version, other.Version),
 		Upgraded: slices.Concat(t.Upgraded, other.Upgraded),

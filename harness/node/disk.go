@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -48,6 +50,34 @@ const (
 	// DiskFull fails every write for lack of space, even an overwrite, as on a copy-on-write file system.
 	DiskFull DiskError = "full"
 )
+
+// These values of DiskError fail a single call, for a server that is not killed afterwards.
+const (
+	// OneSyncFails is like [SyncFails]. Its data also leaves the page cache once the file is closed, so that the next
+	// process does not build on data that the disk lacks.
+	OneSyncFails DiskError = "one-sync"
+	// OneWriteFails fails a write with EIO, and FullOnce a write, an allocation or the creation of a file with ENOSPC.
+	OneWriteFails DiskError = "one-write"
+	FullOnce      DiskError = "one-full"
+	// ShortWrite ends a write at a page boundary for lack of space. A write of the rest fails with ENOSPC.
+	ShortWrite DiskError = "short-write"
+)
+
+// Sparing returns an error that does not hit the n open files that were written most often. Under load, a server's log
+// would otherwise get every single error.
+func (e DiskError) Sparing(n int) DiskError {
+	if n == 0 {
+		return e
+	}
+	return e + "/" + DiskError(strconv.Itoa(n))
+}
+
+// Split is the inverse of [DiskError.Sparing].
+func (e DiskError) Split() (plain DiskError, spared int) {
+	name, count, _ := strings.Cut(string(e), "/")
+	n, _ := strconv.ParseUint(count, 10, 16) // 0 if there is no count
+	return DiskError(name), int(n)
+}
 
 // Corruptible is a node whose files can be corrupted while it is down (bit rot).
 type Corruptible interface {

@@ -37,6 +37,9 @@ type Impairment struct {
 	// and ranks its connections by the data that they send over it: 1 selects the busiest, 2 the next, and a number
 	// beyond the last selects the last.
 	HoldConnection int `json:"hold_connection,omitempty"`
+	// ResetConnection, unless it is 0, resets one TCP connection. With 1, it is the next one that sends data. With a
+	// higher rank, the fleet first watches the link, and spares the busier connections for up to a second.
+	ResetConnection int `json:"reset_connection,omitempty"`
 }
 
 // ReorderDelay is how long a reordered packet is delayed.
@@ -61,6 +64,9 @@ func (i Impairment) Validate() error {
 	if i.HoldConnection < 0 {
 		return fmt.Errorf("the rank of a held connection must not be negative, got %d", i.HoldConnection)
 	}
+	if i.ResetConnection < 0 {
+		return fmt.Errorf("the rank of a reset connection must not be negative, got %d", i.ResetConnection)
+	}
 	return nil
 }
 
@@ -77,6 +83,7 @@ func (i Impairment) And(other Impairment) Impairment {
 		Reorder: either(i.Reorder, other.Reorder), Duplicate: either(i.Duplicate, other.Duplicate),
 		Corrupt: either(i.Corrupt, other.Corrupt),
 		Hold:    i.Hold || other.Hold, HoldConnection: cmp.Or(i.HoldConnection, other.HoldConnection),
+		ResetConnection: cmp.Or(i.ResetConnection, other.ResetConnection),
 	}
 }
 
@@ -95,6 +102,7 @@ func (i Impairment) Needs() (needs []capability.Name) {
 		{i.Corrupt > 0, capability.LinkCorrupt},
 		{i.Hold, capability.LinkHold},
 		{i.HoldConnection > 0, capability.LinkHoldConnection},
+		{i.ResetConnection > 0, capability.LinkReset},
 	} {
 		if n.wanted {
 			needs = append(needs, n.need)
@@ -116,6 +124,8 @@ type Traffic struct {
 	// passed packets that were then kept back because their connection was held.
 	Held    uint64 `json:"held,omitempty"`
 	Stalled uint64 `json:"stalled,omitempty"`
+	// Resets counts the connections that were reset.
+	Resets uint64 `json:"resets,omitempty"`
 }
 
 // And adds two sets of counters.
@@ -124,7 +134,7 @@ func (t Traffic) And(other Traffic) Traffic {
 		Passed: t.Passed + other.Passed, Dropped: t.Dropped + other.Dropped,
 		Queued: t.Queued + other.Queued, Overtaken: t.Overtaken + other.Overtaken,
 		Duplicated: t.Duplicated + other.Duplicated, Corrupted: t.Corrupted + other.Corrupted,
-		Held: t.Held + other.Held, Stalled: t.Stalled + other.Stalled,
+		Held: t.Held + other.Held, Stalled: t.Stalled + other.Stalled, Resets: t.Resets + other.Resets,
 	}
 }
 

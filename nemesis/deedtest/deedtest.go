@@ -95,6 +95,10 @@ func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) 
 	case nothing && !kind.Operation:
 		return impact, errors.New("the action declares no impact and is not an operation")
 	}
+	// A single error is over by the time that it is confirmed.
+	impact.Disk = slices.DeleteFunc(slices.Clone(impact.Disk), func(n string) bool {
+		return slices.Contains(impact.Erring, n)
+	})
 	odd := d
 	odd.With = json.RawMessage(`{"no such setting":1}`)
 	if _, err := kind.Takes(odd); err == nil {
@@ -147,7 +151,7 @@ func seen(ctx context.Context, c *cluster.Cluster, fake *harnesstest.Fake) (impa
 		switch i := states[len(states)-1]; {
 		case len(cut) == len(states):
 			impact.Cut = append(impact.Cut, l)
-		case len(cut) > 0, i.Loss > 0, i.Corrupt > 0, i.Rate > 0, i.HoldConnection > 0:
+		case len(cut) > 0, i.Loss > 0, i.Corrupt > 0, i.Rate > 0, i.HoldConnection > 0, i.ResetConnection > 0:
 			impact.Lossy = append(impact.Lossy, l)
 		case i.Delay > 0:
 			impact.Slow = append(impact.Slow, l)

@@ -34,6 +34,8 @@ var (
 		"hold":            {Kind: "hold", Links: links},
 		"hold-connection": {Kind: "hold-connection", Links: links, With: json.RawMessage(`{"rank":2}`)},
 
+		"reset":         {Kind: "reset", Links: links[:1], With: json.RawMessage(`{"spare":1}`)},
+		"fail-call":     {Kind: "fail-call", Nodes: []string{"n3"}, With: json.RawMessage(`{"error":"one-full","spare":2}`)},
 		"amnesia":       {Kind: "amnesia", Nodes: []string{"n3"}},
 		"damage-files":  {Kind: "damage-files", Nodes: []string{"n2", "n5"}, With: json.RawMessage(`{"how":"flip","draw":7}`)},
 		"strand":        {Kind: "strand", Nodes: []string{"n2", "n4"}, With: json.RawMessage(`{"lost":"both"}`)},

@@ -74,6 +74,8 @@ func what(f history.Fault) string {
 			return fmt.Sprintf("%s cut off from %s", nodes(one), strings.Join(other, " "))
 		}
 		return "Links were cut (" + links(took.Cut) + ")"
+	case len(took.Reset) > 0:
+		return "A connection was reset (" + links(took.Reset) + ")"
 	case len(took.Lossy) > 0:
 		return "Links lost packets (" + links(took.Lossy) + ")"
 	case len(took.Slow) > 0:
@@ -82,6 +84,8 @@ func what(f history.Fault) string {
 		return prose.List(took.Clock) + " had a wrong clock"
 	case len(took.Frozen) > 0:
 		return heldGoroutines(f)
+	case len(took.Erring) > 0:
+		return fmt.Sprintf("One disk call of %s failed (%s)", prose.List(took.Erring), quoted(f.F))
 	case len(took.Disk) > 0:
 		return prose.List(took.Disk) + " had a slow disk"
 	case len(took.Garbled) > 0:

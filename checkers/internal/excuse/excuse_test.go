@@ -50,6 +50,10 @@ func exited(at time.Duration, log ...string) event {
 	return func(l *Ledger) { said(&l.notes.Exits, "n1", at, history.Exit{Log: log}) }
 }
 
+func alarmed(at time.Duration, line string) event {
+	return func(l *Ledger) { said(&l.notes.Alarms, "n1", at, history.Alarm{What: "panic", Line: line}) }
+}
+
 func exitedEarly(l *Ledger) { said(&l.notes.EarlyExits, "n1", 10*s, history.Exit{}) }
 
 func installed(index uint64, at time.Duration) event {
@@ -155,6 +159,9 @@ func TestBoundaries(t *testing.T) {
 		power     = fault(history.Impact{Down: n1, Killed: n1, Unsynced: n1})
 		erase     = fault(history.Impact{Down: n1, Killed: n1, Erased: n1})
 		diskError = fault(history.Impact{Down: n1, Disk: n1})
+		oneError  = fault(history.Impact{Disk: n1, Erring: n1})
+		oneFull   = fault(history.Impact{Disk: n1, Erring: n1, Full: n1})
+		fullDisk  = fault(history.Impact{Down: n1, Disk: n1, Full: n1})
 		slowDisk  = fault(history.Impact{Disk: n1})
 		clock     = fault(history.Impact{Clock: n1})
 		cut       = fault(history.Impact{Cut: history.Link{From: "n1", To: "n2"}.Both()})
@@ -196,8 +203,16 @@ func TestBoundaries(t *testing.T) {
 		ErasedVoter:   {begins(10*s, erase), needs(erase, power)},
 		PowerFailure:  {ends(12*s, power), onlyItsNode(power), needs(power, kill), needs(diskError, slowDisk)},
 		FailedDisk:    {begins(10*s, diskError), ends(12*s, diskError), onlyItsNode(diskError), needs(diskError, slowDisk)},
-		EarlyJoin:     {ends(10*s, exitedEarly), onlyItsNode(exitedEarly), needs(exitedEarly, exited(10*s))},
-		NoSync:        {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
+		FatalError: {
+			begins(10*s, oneError), ends(17*s, oneError), onlyItsNode(oneError), needs(oneFull, slowDisk),
+			ends(11*s, oneError, exited(11*s)), ends(13*s+margin, oneError, faultAt(13*s, 14*s, killed)),
+			begins(30*s, oneError, alarmed(30*s, "panic: write wal: input/output error")),
+			ends(30*s+exitDelay, oneError, alarmed(30*s, "panic: no space left on device")),
+			decides(covers(FatalError, "n1", 30*s, oneError, exited(30*s, "EIO")), covers(FatalError, "n1", 30*s, oneError, exited(30*s, "fatal"))),
+			decides(covers(FatalError, "n1", 30*s, oneError, exited(30*s, "EIO")), covers(FatalError, "n1", 30*s, oneError, exited(20*s), exited(30*s, "EIO"))),
+		},
+		EarlyJoin: {ends(10*s, exitedEarly), onlyItsNode(exitedEarly), needs(exitedEarly, exited(10*s))},
+		NoSync:    {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
 		UnknownVoters: {
 			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),
 			needs(trait(history.ChangesVoters), nothing, tap(history.Tap{Off: "no tap"})),
@@ -260,7 +275,10 @@ func TestBoundaries(t *testing.T) {
 			needs(func(l *Ledger) { l.notes.Test.ExternalFaults = true }, func(l *Ledger) { l.notes.Test.Attached = true }),
 			needs(func(l *Ledger) { l.notes.Interference = &history.Interference{} }, nothing),
 		},
-		DamagedData:      {begins(10*s, erase), onlyItsNode(erase), needs(erase, power), needs(diskError, slowDisk)},
+		DamagedData: {
+			begins(10*s, erase), onlyItsNode(erase), needs(erase, power), needs(diskError, slowDisk),
+			needs(diskError, fullDisk), needs(oneError, oneFull), ends(20*s, oneError, exited(11*s), succeeded(t, "read")),
+		},
 		LostSyncedData:   {onlyItsNode(erase), needs(erase, diskError), needs(nothing, replace, erase)},
 		MixedVersion:     {onlyItsNode(version), needs(version, upgrade)},
 		ExhaustedMachine: {needs(exited(10*s, "bind: address already in use"), exited(10*s, "bad WAL")), ends(s, exited(s, "out of memory"))},

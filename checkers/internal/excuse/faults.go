@@ -193,8 +193,21 @@ func removals(l *Ledger) (all []Window) {
 }
 
 func damagedData(l *Ledger) []Window {
-	hit := func(t history.Impact) []string { return slices.Concat(t.Erased, failedDisk(t)) }
-	return forGood(l.during(hit), "may have damaged its data")
+	const did = "may have damaged its data"
+	all := forGood(l.during(func(t history.Impact) []string {
+		return slices.Concat(t.Erased, notFull(t, failedDisk(t)))
+	}), did)
+	// What a single error has done shows at the next start.
+	single := forGood(l.during(func(t history.Impact) []string { return notFull(t, t.Erring) }), did)
+	for i, w := range single {
+		single[i].To = l.ended(w.Node, w.From)
+	}
+	return append(all, l.untilSuccess(single, func(history.Call) bool { return true })...)
+}
+
+// notFull returns those of the nodes whose disk has other errors than a lack of space.
+func notFull(t history.Impact, nodes []string) []string {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(t.Full, node) })
 }
 
 func lostSyncedData(l *Ledger) []Window {

@@ -78,10 +78,19 @@ var (
 	FailedDisk = rule(Rule{
 		Name: "failed-disk", windows: failedDisks,
 		Checkers: []string{"log"},
-		Event:    "a disk returns errors",
+		Event:    "a disk returns errors until a kill",
 		Anomaly:  "a panic, but not a data race or a memory error",
 		Node:     "that node",
 		Period:   "until the heal",
+		Why:      "Servers stop on purpose when they cannot write.",
+	})
+	FatalError = rule(Rule{
+		Name: "fatal-error", windows: fatalErrors,
+		Checkers: []string{"log", "recovery", "progress"},
+		Event:    "a single disk call fails",
+		Anomaly:  "an explicit panic or a logged fatal error, and the exit that follows; not a runtime error or corruption",
+		Node:     "that process",
+		Period:   "until 5 s after the heal, or later if the message names the error",
 		Why:      "Servers stop on purpose when they cannot write.",
 	})
 	EarlyJoin = rule(Rule{
@@ -389,10 +398,10 @@ var (
 	DamagedData = rule(Rule{
 		Name: "damaged-data", Effect: Undecided, windows: damagedData,
 		Checkers: []string{"recovery"},
-		Event:    "a fault erases data, or a disk returns errors",
+		Event:    "a fault erases data, or a disk returns errors other than a lack of space",
 		Anomaly:  "a member cannot start",
 		Node:     "that node",
-		Period:   "the rest of the run",
+		Period:   "the rest of the run or, after a single error, until the member has started again",
 		Why:      "A server should refuse damaged data.",
 	})
 	LostSyncedData = rule(Rule{

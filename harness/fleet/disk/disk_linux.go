@@ -12,6 +12,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -135,9 +136,7 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 		if changed {
 			lost.Files++
 			lost.Pages += pages
-			if errno := f.cached.NotifyContent(0, 0); errno != 0 && errno != unix.ENOENT { // ENOENT: the file is not cached
-				err = errors.Join(err, fmt.Errorf("invalidate the page cache: %w", errno))
-			}
+			err = errors.Join(err, f.invalidate())
 		}
 	}
 	return lost, err
@@ -158,7 +157,8 @@ func (d *Disk) SlowSyncs(by time.Duration) (felt <-chan struct{}) { return d.pac
 
 // Fail makes file operations fail, until it is called with "". The channel is closed at the first failure.
 func (d *Disk) Fail(how node.DiskError) (felt <-chan struct{}) {
-	felt = d.refusal.set(how)
+	how, spared := how.Split()
+	felt = d.refusal.set(how, d.busiest(spared))
 	if how != node.ReadsFail {
 		return felt
 	}
@@ -172,6 +172,22 @@ func (d *Disk) Fail(how node.DiskError) (felt <-chan struct{}) {
 		_ = c.NotifyContent(0, 0) // the file may not be cached
 	}
 	return felt
+}
+
+// busiest returns the n open files that were written most often, or fewer if no more were written.
+func (d *Disk) busiest(n int) []identity {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	writes := make(map[identity]uint64)
+	for id, f := range d.files {
+		if count := f.writes.Load(); count > 0 && f.handles > 0 {
+			writes[id] = count
+		}
+	}
+	ranked := slices.SortedFunc(maps.Keys(writes), func(a, b identity) int {
+		return cmp.Or(cmp.Compare(writes[b], writes[a]), cmp.Compare(a.inode, b.inode))
+	})
+	return ranked[:min(n, len(ranked))]
 }
 
 // Close unmounts the disk, and leaves its files in the directory. No process may have files open.

@@ -272,6 +272,47 @@ func TestCallsThatFail(t *testing.T) {
 	require.Equal(t, "synced,", read(t, dir, "log"))
 }
 
+func TestSingleErrors(t *testing.T) {
+	d, dir := mount(t)
+	create := func(name string) *os.File {
+		f, err := os.Create(filepath.Join(dir, name))
+		require.NoError(t, err)
+		return f
+	}
+	write := func(f *os.File, text string) error { _, err := f.WriteString(text); return err }
+	busy, quiet := create("busy"), create("quiet")
+	require.NoError(t, write(busy, "a"))
+
+	for how, want := range map[node.DiskError]error{node.OneWriteFails: syscall.EIO, node.FullOnce: syscall.ENOSPC} {
+		felt := d.Fail(how.Sparing(1))
+		for range 3 {
+			require.NoError(t, write(busy, "a"))
+		}
+		require.ErrorIs(t, write(quiet, "lost"), want)
+		<-felt
+		require.NoError(t, write(quiet, "b"))
+	}
+	require.Equal(t, "bb", read(t, dir, "quiet"))
+
+	large := create("large")
+	felt := d.Fail(node.ShortWrite)
+	require.NoError(t, write(quiet, "b"), "it is within a page")
+	n, err := large.Write(make([]byte, 10000))
+	require.ErrorIs(t, err, syscall.ENOSPC)
+	require.Equal(t, 8192, n)
+	<-felt
+	require.NoError(t, write(large, "the rest"))
+
+	require.NoError(t, quiet.Sync())
+	d.Fail(node.OneSyncFails)
+	require.NoError(t, write(quiet, "not synced"))
+	require.ErrorIs(t, quiet.Sync(), syscall.EIO)
+	require.NoError(t, errors.Join(busy.Close(), quiet.Close(), large.Close()))
+	require.Eventually(t, func() bool { return read(t, dir, "quiet") == "bbb" }, time.Minute, time.Millisecond,
+		"the data leaves the cache with the last handle")
+	require.Equal(t, "aaaaaaa", read(t, dir, "busy"), "other unsynced data stays")
+}
+
 // O_SYNC makes only its own write durable, and that write can fail like a sync. So can the sync of a directory.
 func TestOtherWaysToSync(t *testing.T) {
 	d, dir := mount(t)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -48,7 +49,7 @@ func (e *entry) Open(_ context.Context, flags uint32) (fs.FileHandle, uint32, sy
 func (e *entry) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (
 	*fs.Inode, fs.FileHandle, uint32, syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(node.DiskFull); errno != 0 {
+	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
 		return nil, nil, 0, errno
 	}
 	var child *fs.Inode
@@ -102,8 +103,11 @@ type file struct {
 	handles int
 	cached  *fs.Inode // the kernel's inode
 
+	writes atomic.Uint64
+
 	mu       sync.Mutex
 	unsynced unsynced
+	evicts   bool // the data of its failed sync leaves the cache when the file is closed
 }
 
 // handle is an open file.
@@ -113,6 +117,8 @@ type handle struct {
 	// writers are the threads whose last call was such a write. The kernel follows it with a sync that does not say
 	// which range it is for, and that must not make other writes durable. Guarded by the file's lock.
 	writers map[uint32]bool
+	// cutAt is the offset at which a short write has ended, or 0 once the write of its rest has failed.
+	cutAt atomic.Int64
 }
 
 // open opens a file of the underlying directory for reading and writing, whatever the flags say: even if a process
@@ -175,26 +181,71 @@ func (h *handle) Release(context.Context) syscall.Errno {
 	h.disk.mu.Lock()
 	defer h.disk.mu.Unlock()
 	h.handles--
-	return 0
+	if h.handles > 0 {
+		return 0
+	}
+	return fs.ToErrno(h.evict())
+}
+
+// evict drops the pages that a failed sync has left only in the cache. They are clean, so Linux may do that at any
+// time, and it may write back the others. The caller holds the disk's lock, and the file is not open.
+func (f *file) evict() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.evicts {
+		return nil
+	}
+	f.evicts = false
+	f.unsynced.sync()
+	_, err := f.unsynced.lose(f.below, func() bool { return false })
+	return errors.Join(err, f.invalidate())
+}
+
+// invalidate drops the file from the kernel's page cache.
+func (f *file) invalidate() error {
+	if errno := f.cached.NotifyContent(0, 0); errno != 0 && errno != unix.ENOENT { // ENOENT: the file is not cached
+		return fmt.Errorf("invalidate the page cache: %w", errno)
+	}
+	return nil
 }
 
 // Read implements [fs.FileReader].
 func (h *handle) Read(ctx context.Context, into []byte, at int64) (fuse.ReadResult, syscall.Errno) {
-	if errno := h.disk.refusal.strikes(node.ReadsFail); errno != 0 {
+	if errno := h.disk.refusal.strikes(h.id, node.ReadsFail); errno != 0 {
 		return nil, errno
 	}
 	return h.LoopbackFile.Read(ctx, into, at)
 }
 
-// Write implements [fs.FileWriter].
-func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, syscall.Errno) {
-	failures := []node.DiskError{node.WritesFail, node.DiskFull}
-	if h.disk.reserved.covers(h.id, extent{at, at + int64(len(data))}) {
-		failures = failures[:1]
+// admit returns how many bytes of a write the disk accepts, or the injected error.
+func (h *handle) admit(at int64, length int) (int, syscall.Errno) {
+	if at > 0 && h.cutAt.CompareAndSwap(at, 0) {
+		return 0, syscall.ENOSPC
 	}
-	if errno := h.disk.refusal.strikes(failures...); errno != 0 {
+	refusal := &h.disk.refusal
+	if errno := refusal.strikes(h.id, node.WritesFail, node.OneWriteFails); errno != 0 {
 		return 0, errno
 	}
+	end := at + int64(length)
+	if h.disk.reserved.covers(h.id, extent{at, end}) {
+		return length, 0
+	}
+	if lastPage := (end - 1) / pageSize * pageSize; lastPage > at && refusal.strikes(h.id, node.ShortWrite) != 0 {
+		h.cutAt.Store(lastPage)
+		return int(lastPage - at), 0
+	}
+	return length, refusal.strikes(h.id, node.DiskFull, node.FullOnce)
+}
+
+// Write implements [fs.FileWriter].
+func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, syscall.Errno) {
+	h.writes.Add(1)
+	admitted, errno := h.admit(at, len(data))
+	if errno != 0 {
+		return 0, errno
+	}
+	data = data[:admitted]
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	size, err := h.size()
@@ -253,10 +304,12 @@ func (h *handle) fsync(ctx context.Context) syscall.Errno {
 
 // syncFails returns the injected error of a sync, or 0. The caller holds the file's lock.
 func (f *file) syncFails() syscall.Errno {
-	errno := f.disk.refusal.strikes(node.SyncFails)
+	single := f.disk.refusal.strikes(f.id, node.OneSyncFails)
+	errno := cmp.Or(single, f.disk.refusal.strikes(f.id, node.SyncFails))
 	if errno == 0 {
 		return 0
 	}
+	f.evicts = single != 0
 	size, err := f.size()
 	if err == nil {
 		err = f.unsynced.fail(f.below, size)
@@ -303,7 +356,7 @@ func (h *handle) Allocate(ctx context.Context, at, length uint64, mode uint32) s
 	if mode&^unix.FALLOC_FL_KEEP_SIZE != 0 {
 		return syscall.EOPNOTSUPP // programs fall back if punching holes is not supported
 	}
-	if errno := h.disk.refusal.strikes(node.DiskFull); errno != 0 {
+	if errno := h.disk.refusal.strikes(h.id, node.DiskFull, node.FullOnce); errno != 0 {
 		return errno
 	}
 	allocate := func() error {

@@ -272,7 +272,7 @@ type listing struct {
 
 // Fsyncdir implements [fs.FileFsyncdirer].
 func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno {
-	if errno := l.dir.disk.refusal.strikes(node.SyncFails); errno != 0 {
+	if errno := l.dir.disk.refusal.strikes(noFile, node.SyncFails, node.OneSyncFails); errno != 0 {
 		return errno
 	}
 	return fs.ToErrno(l.dir.disk.names.Load().sync(l.dir.path()))
@@ -300,7 +300,7 @@ func (e *entry) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, s
 func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(node.DiskFull); errno != 0 {
+	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
 		return nil, errno
 	}
 	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
@@ -314,7 +314,7 @@ func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.E
 func (e *entry) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(node.DiskFull); errno != 0 {
+	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
 		return nil, errno
 	}
 	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {

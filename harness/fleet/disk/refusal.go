@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"slices"
 	"sync"
 	"syscall"
 
@@ -9,42 +10,54 @@ import (
 
 // refusal injects errors into file operations.
 type refusal struct {
-	mu   sync.Mutex
-	of   node.DiskError
-	felt chan struct{} // closed when a call has failed
+	mu     sync.Mutex
+	of     node.DiskError
+	spared []identity
+	felt   chan struct{} // closed when a call has failed
 }
 
-// set chooses the kind of error. "" is none.
-func (r *refusal) set(of node.DiskError) (felt <-chan struct{}) {
+// set chooses the kind of error, and the files that it does not hit. "" is none.
+func (r *refusal) set(of node.DiskError, spared []identity) (felt <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.of, r.felt = of, make(chan struct{})
+	r.of = of
+	r.spared = spared
+	r.felt = make(chan struct{})
 	return r.felt
 }
 
-// errnos has the error number of each kind.
-var errnos = map[node.DiskError]syscall.Errno{
-	node.SyncFails: syscall.EIO, node.ReadsFail: syscall.EIO, node.WritesFail: syscall.EIO,
-	node.DiskFull: syscall.ENOSPC,
+// failures describes each kind of error.
+var failures = map[node.DiskError]struct {
+	errno syscall.Errno
+	once  bool
+}{
+	node.SyncFails:     {syscall.EIO, true}, // Linux reports a failed writeback only once
+	node.ReadsFail:     {syscall.EIO, false},
+	node.WritesFail:    {syscall.EIO, false},
+	node.DiskFull:      {syscall.ENOSPC, false},
+	node.OneSyncFails:  {syscall.EIO, true},
+	node.OneWriteFails: {syscall.EIO, true},
+	node.FullOnce:      {syscall.ENOSPC, true},
+	node.ShortWrite:    {syscall.ENOSPC, true},
 }
 
-// strikes returns the error for an operation that can fail in the given ways, or 0.
-func (r *refusal) strikes(kinds ...node.DiskError) syscall.Errno {
+// noFile stands for a directory, or a file that does not exist yet. It is never spared.
+var noFile identity
+
+// strikes returns the error for an operation on a file that can fail in the given ways, or 0.
+func (r *refusal) strikes(file identity, kinds ...node.DiskError) syscall.Errno {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, kind := range kinds {
-		if r.of != kind {
-			continue
-		}
-		select {
-		case <-r.felt:
-			if kind == node.SyncFails {
-				return 0 // Linux reports a failed writeback only once
-			}
-		default:
-			close(r.felt)
-		}
-		return errnos[kind]
+	if !slices.Contains(kinds, r.of) || slices.Contains(r.spared, file) {
+		return 0
 	}
-	return 0
+	select {
+	case <-r.felt:
+		if failures[r.of].once {
+			return 0
+		}
+	default:
+		close(r.felt)
+	}
+	return failures[r.of].errno
 }

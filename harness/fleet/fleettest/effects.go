@@ -212,6 +212,7 @@ func failingDisk(ctx context.Context, s *stubFleet, d node.FaultyDisk) error {
 	defer d.FailDisk("")
 	for how, method := range map[node.DiskError]string{
 		node.SyncFails: "Sync", node.ReadsFail: "Read", node.WritesFail: "Append", node.DiskFull: "Append",
+		node.OneSyncFails: "Sync", node.OneWriteFails: "Append", node.FullOnce: "Append",
 	} {
 		file := "failing-" + string(how)
 		if err := s.do(ctx, file, "Append"); err != nil {

@@ -113,6 +113,7 @@ var checks = []check{
 	}},
 	{"hold", hold, []capability.Name{capability.LinkHold}},
 	{"hold-connection", holdConnection, []capability.Name{capability.LinkHoldConnection}},
+	{"reset", reset, []capability.Name{capability.LinkReset}},
 	{"refusals", refusals, nil},
 	{"wipe", wipe, []capability.Name{capability.NodeWipe}}, // late, because a wiped member may never catch up
 	{"close", closing, nil},
@@ -432,7 +433,7 @@ func refusals(ctx context.Context, u *underTest) error {
 	}
 	for _, i := range []node.Impairment{
 		{Drop: true}, {Loss: 0.5}, {Delay: time.Second}, {Jitter: time.Second}, {Rate: 1000}, {Reorder: 0.5},
-		{Duplicate: 0.5}, {Corrupt: 0.5}, {Hold: true}, {HoldConnection: 1},
+		{Duplicate: 0.5}, {Corrupt: 0.5}, {Hold: true}, {HoldConnection: 1}, {ResetConnection: 1},
 	} {
 		if len(capability.Missing(i.Needs(), u.fleet.Can())) == 0 {
 			continue

@@ -74,6 +74,31 @@ func holdConnection(ctx context.Context, u *underTest) error {
 	return u.release(ctx, s, stalled)
 }
 
+// reset resets a connection on the links of one node. The cluster must serve again afterwards.
+func reset(ctx context.Context, u *underTest) error {
+	if !u.can(capability.LinkReset) {
+		return nil
+	}
+	s, ok := u.fleet.(node.Shaper)
+	if !ok {
+		return errors.New("the fleet declares link.reset, but does not implement Shaper")
+	}
+	if err := shape(ctx, s, node.Impairment{ResetConnection: 1}, around()); err != nil {
+		return err
+	}
+	err := harnesstest.Eventually(ctx, patience, "a connection is reset", func() bool {
+		now, err := s.Traffic(ctx, around())
+		return err == nil && slices.ContainsFunc(around(), func(l node.Link) bool { return now[l].Resets > 0 })
+	})
+	if err != nil {
+		return err
+	}
+	if err := shape(ctx, s, node.Impairment{}, around()); err != nil {
+		return err
+	}
+	return u.serves(ctx)
+}
+
 // release heals the links of n3, and checks that a counter of held traffic stops and that the cluster serves.
 func (u *underTest) release(ctx context.Context, s node.Shaper, of func(node.Traffic) uint64) error {
 	if err := shape(ctx, s, node.Impairment{}, around()); err != nil {

@@ -57,9 +57,14 @@ func (c *choice) observe(now time.Time, of connection, data, rank int) (chose bo
 	if now.Sub(c.since) < watchFor {
 		return false
 	}
-	ranked := slices.SortedFunc(maps.Keys(c.sent), func(a, b connection) int {
-		return cmp.Or(cmp.Compare(c.sent[b], c.sent[a]), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
-	})
+	ranked := busiestFirst(c.sent)
 	*c = choice{chosen: ranked[min(rank, len(ranked))-1]}
 	return true
+}
+
+// busiestFirst sorts connections by the data that they have sent.
+func busiestFirst(sent map[connection]int) []connection {
+	return slices.SortedFunc(maps.Keys(sent), func(a, b connection) int {
+		return cmp.Or(cmp.Compare(sent[b], sent[a]), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+	})
 }

@@ -16,6 +16,7 @@ type linkQueue struct {
 	held    packetHeap // the packets that wait for their due time
 	parked  parking    // the packets that wait for the end of a hold
 	choice  choice     // of the connection to hold
+	victim  victim     // the connection to reset
 	arrived uint64
 	newest  uint64       // the highest order among the released packets
 	free    time.Time    // when a rate-limited link has sent its backlog
@@ -32,6 +33,7 @@ type packet struct {
 	whole []byte // from the IP header on, if the impairment needs the content
 	// These apply when it is released.
 	corrupt, twice bool
+	reset          bool
 	connection     connection
 	wasParked      bool
 }
@@ -47,6 +49,9 @@ const maxHeld = 100_000
 func (l *linkQueue) become(i node.Impairment, now time.Time) {
 	if i.HoldConnection != l.state.HoldConnection {
 		l.choice = choice{}
+	}
+	if i.ResetConnection != l.state.ResetConnection {
+		l.victim = victim{}
 	}
 	l.unpark()
 	defer l.park()
@@ -73,7 +78,7 @@ func (l *linkQueue) become(i node.Impairment, now time.Time) {
 }
 
 // arrive accepts a packet of the given size in bytes, and reports whether it is held. Otherwise it is dropped.
-// start is the beginning of the packet, from the IP header on. It must be all of it to corrupt or duplicate it.
+// start is the beginning of the packet, from the IP header on. It must be all of it to change or duplicate it.
 func (l *linkQueue) arrive(now time.Time, id uint32, size int, start []byte) (held bool) {
 	if l.state.Drop { // it was queued just before the cut
 		l.did.Dropped += uint64(size)
@@ -121,6 +126,16 @@ func (l *linkQueue) arrive(now time.Time, id uint32, size int, start []byte) (he
 	p := packet{due: due, order: l.arrived, id: id, size: size, connection: of}
 	if start != nil && (l.state.Corrupt > 0 || l.state.Duplicate > 0) {
 		p.whole, p.corrupt, p.twice = start, l.hits(l.state.Corrupt), l.hits(l.state.Duplicate)
+	}
+	if l.state.ResetConnection > 0 && len(start) == size {
+		if l.victim.observe(now, of, data, l.state.ResetConnection) {
+			l.did.Resets++
+		}
+		// The receiver ignores a reset that arrives out of order, so the segments that follow become resets too.
+		if data > 0 && of == l.victim.chosen {
+			p.whole = start
+			p.reset = true
+		}
 	}
 	switch {
 	case l.state.Hold:

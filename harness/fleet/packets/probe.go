@@ -15,7 +15,7 @@ func Can() []capability.Name {
 	return []capability.Name{
 		capability.LinkCut, capability.LinkLoss, capability.LinkDelay, capability.LinkRate, capability.LinkReorder,
 		capability.LinkDuplicate,
-		capability.LinkCorrupt, capability.LinkHold, capability.LinkHoldConnection,
+		capability.LinkCorrupt, capability.LinkHold, capability.LinkHoldConnection, capability.LinkReset,
 	}
 }
 

@@ -25,6 +25,7 @@ func Probe() (probed []Capability) {
 		{capability.LinkCorrupt, node.Impairment{Corrupt: 0.5}},
 		{capability.LinkHold, node.Impairment{Hold: true}},
 		{capability.LinkHoldConnection, node.Impairment{HoldConnection: 1}},
+		{capability.LinkReset, node.Impairment{ResetConnection: 1}},
 	} {
 		tried := Capability{Name: c.name}
 		if err := tryRules(c.with); err != nil {

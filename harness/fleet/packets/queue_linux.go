@@ -262,9 +262,13 @@ func (q *queue) releaseDue() time.Duration {
 	return next
 }
 
-// accept releases a packet, and corrupts or duplicates it if that was chosen.
+// accept releases a packet, and changes or duplicates it if that was chosen.
 func (q *queue) accept(p packet) {
 	var changed []byte
+	if p.reset {
+		turnIntoReset(p.whole)
+		changed = p.whole
+	}
 	q.mu.Lock()
 	if p.corrupt && q.link.flip(p.whole) {
 		changed = p.whole

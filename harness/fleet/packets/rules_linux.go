@@ -143,7 +143,7 @@ func (f *Rules) number(link int, i node.Impairment) (number uint16, whole, neede
 	switch {
 	case i.Duplicate > 0:
 		return uint16(link + 2*len(f.peers)), true, true
-	case i.Corrupt > 0, i.Rate > 0: // large GSO segments would stall a rate-limited link
+	case i.Corrupt > 0, i.ResetConnection > 0, i.Rate > 0: // large GSO segments would stall a rate-limited link
 		return uint16(link + len(f.peers)), true, true
 	default:
 		return uint16(link), false, i.Delay > 0 || i.Jitter > 0 || i.Reorder > 0 || i.Hold || i.HoldConnection > 0

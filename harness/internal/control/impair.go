@@ -66,6 +66,15 @@ func (in *Injection) Impair(ctx context.Context, i node.Impairment, links ...nod
 	if err := c.links.add(ctx, i, links); err != nil {
 		return err
 	}
+	if i.ResetConnection > 0 {
+		err := c.monitor.awaitConnection(ctx, &in.evidence, resetConnections, links, before)
+		if errors.Is(err, ErrNoConnection) {
+			added = false
+			in.DidNot(resetConnections.key, 0)
+			return errors.Join(err, c.links.remove(ctx, i, links))
+		}
+		return err
+	}
 	in.Saw("in_force_after_ms", milliseconds(time.Since(began)))
 	for _, counter := range countersOf(i) {
 		now, err := c.monitor.await(ctx, &in.evidence, counter, links, before)
@@ -77,7 +86,7 @@ func (in *Injection) Impair(ctx context.Context, i node.Impairment, links ...nod
 		}
 	}
 	if i.HoldConnection > 0 && !blocks(i) {
-		if err := c.monitor.awaitStall(ctx, &in.evidence, links, before); err != nil {
+		if err := c.monitor.awaitConnection(ctx, &in.evidence, stalledPackets, links, before); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ var withheldBytes = linkCounter{
 }
 
 // countersOf returns the counters that confirm an impairment on each link. A cut link only drops, and a held link only
-// holds. A delay has no counter; see [delayGauge]. For a held connection, see [linkMonitor.awaitStall].
+// holds. A delay has no counter; see [delayGauge]. For one connection, see [connectionCounter].
 func countersOf(i node.Impairment) (counters []linkCounter) {
 	if i.Drop {
 		return []linkCounter{droppedBytes}
@@ -113,16 +113,26 @@ func (m linkMonitor) await(
 	return now, fmt.Errorf("%s on %v within %v", c.missing, active, probeTimeout)
 }
 
-// stallTimeout is how long a fleet may take to choose a connection and to hold a packet of it. Heartbeats are more
-// frequent than that.
-const stallTimeout = time.Second
+// connectionCounter is a counter that shows the impairment of one connection.
+type connectionCounter struct {
+	key  string // in the evidence
+	read func(node.Traffic) uint64
+	// timeout is how long a fleet may take to choose a connection and to see another packet of it. Heartbeats are more
+	// frequent than that.
+	timeout time.Duration
+}
 
-// awaitStall waits until a connection is held on any of the links. Not all links need to have one: probes cannot stand
-// in for a connection, and two followers may have nothing to say to each other.
-func (m linkMonitor) awaitStall(
-	ctx context.Context, ev *evidence, links []node.Link, before map[node.Link]node.Traffic,
+var (
+	stalledPackets   = connectionCounter{"stalled_packets", func(t node.Traffic) uint64 { return t.Stalled }, time.Second}
+	resetConnections = connectionCounter{"resets", func(t node.Traffic) uint64 { return t.Resets }, 3 * time.Second}
+)
+
+// awaitConnection waits until a connection is impaired on any of the links. Not all links need to have one: probes
+// cannot stand in for a connection, and two followers may have nothing to say to each other.
+func (m linkMonitor) awaitConnection(
+	ctx context.Context, ev *evidence, c connectionCounter, links []node.Link, before map[node.Link]node.Traffic,
 ) error {
-	waiting, cancel := context.WithTimeout(ctx, stallTimeout)
+	waiting, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	err := awaitEffect(waiting, func() (bool, error) {
 		now, err := m.links.shaper.Traffic(waiting, links)
@@ -131,15 +141,17 @@ func (m linkMonitor) awaitStall(
 		}
 		counted := make(map[string]uint64)
 		for _, l := range links {
-			if n, was := now[l].Stalled, before[l].Stalled; n > was {
+			if n, was := c.read(now[l]), c.read(before[l]); n > was {
 				counted[l.String()] = n - was
 			}
 		}
-		ev.noteEffect("stalled_packets", counted, true)
+		if len(counted) > 0 {
+			ev.noteEffect(c.key, counted, true)
+		}
 		return len(counted) > 0, nil
 	})
 	if errors.Is(err, errNotObserved) && ctx.Err() == nil {
-		return fmt.Errorf("%w on %v within %v", ErrNoConnection, linkNames(links), stallTimeout)
+		return fmt.Errorf("%w on %v within %v", ErrNoConnection, linkNames(links), c.timeout)
 	}
 	return err
 }
@@ -193,4 +205,4 @@ func (m linkMonitor) checkStillCut(ctx context.Context, confirmed map[node.Link]
 }
 
 // ErrNoConnection is fault.ErrNoConnection.
-var ErrNoConnection = errors.New("no connection was held")
+var ErrNoConnection = errors.New("no connection was in use")

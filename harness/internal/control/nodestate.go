@@ -45,7 +45,10 @@ type nodeState struct {
 }
 
 // nodeProcess is one process of a node. Its exit may be noticed only after the node's next process has started.
-type nodeProcess struct{ exitExpected atomic.Bool }
+type nodeProcess struct {
+	exitExpected atomic.Bool
+	mayExit      atomic.Bool // see [Injection.RestartIfExits]
+}
 
 func (n *nodeState) noteRejection(reason string) {
 	const most = 10

@@ -25,9 +25,21 @@ func (c *Cluster) Revive(ctx context.Context) error {
 	})
 }
 
-// RestartExited restarts the nodes that have exited unexpectedly, unless they are being replaced.
-func (c *Cluster) RestartExited(ctx context.Context) error {
-	return c.each(lists.Without(c.Exited(), c.Replaced()...), func(s *supervisor) error { return s.revive(ctx) })
+// RestartExited restarts the nodes that have exited unexpectedly, unless they are being replaced. If all is false, it
+// restarts only those of [Injection.RestartIfExits].
+func (c *Cluster) RestartExited(ctx context.Context, all bool) error {
+	return c.each(lists.Without(c.Exited(), c.Replaced()...), func(s *supervisor) error {
+		if !all && !s.state.get().process.mayExit.Load() {
+			return nil
+		}
+		return s.revive(ctx)
+	})
+}
+
+// RestartIfExits implements fault.Injection.RestartIfExits.
+func (in *Injection) RestartIfExits(name string) {
+	in.OnHeal(func(ctx context.Context) error { return in.cluster.RestartExited(ctx, false) })
+	in.cluster.state(name).process.mayExit.Store(true)
 }
 
 // BeforeRestart registers a function that runs between two processes of a node. It is skipped while a fault holds the

@@ -197,9 +197,13 @@ func (s *Service) AwaitDiskFault(method string, felt *bool) error {
 	s.mu.Unlock()
 	select {
 	case <-last.felt:
-		*felt = true
 	case <-last.replaced:
 	case <-s.ctx.Done():
+	}
+	select { // it may have been felt just before it was replaced
+	case <-last.felt:
+		*felt = true
+	default:
 	}
 	return nil
 }

@@ -44,6 +44,7 @@ const (
 	holdInside                // hold a goroutine of one in the code of an operation; see [overlaps]
 	isolate                   // like cutAway for one node, but always a plain partition
 	kill                      // like crash, but never a power failure
+	oneError                  // fail one disk call of one, or reset one of its connections; it returns on delivery
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
@@ -108,6 +109,11 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 			return nil
 		}
 		return inject(family, "")
+	case oneError:
+		if family, variant, ok := c.chooseError(r, v); ok {
+			return inject(family, variant)
+		}
+		return nil
 	case holdOne:
 		if !c.supports(v, "hold-connection") {
 			return nil
