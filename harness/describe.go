@@ -43,6 +43,7 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started tim
 	about.Seed, about.Nodes, about.Clients = t.Seed, node.Names(t.Nodes), t.Clients
 	about.MinRate, about.RecoverWithin, about.FailFast = t.MinRate, t.RecoverTimeout, t.FailFast
 	about.OpTimeout = t.OpTimeout
+	about.MajorityServes = t.majorityServes()
 	about.Failovers = t.plannedFailovers()
 	about.RuledOut = slices.Concat(about.RuledOut, t.ruledOut())
 	if t.Speed > 1 {

@@ -48,6 +48,8 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 	ctx, cancel := context.WithCancel(loading)
 	defer cancel()
 	env.StopFaults, env.WarmUp, env.FailedFast, env.CompleteView = cancel, p.warmUp, p.status.failedFast, p.completeView
+	// A probe may outlast the time for faults, or a cluster that gets stuck shortly before would never be judged.
+	env.Probe = func(members []string, undisturbed func() bool) { p.probe(loading, members, undisturbed) }
 	running := env.Start(ctx, whole, t.Lanes, t.rounds(), t.Deeds)
 	if t.Hands != nil {
 		running.Serve(ctx, t.Hands.driver)
@@ -72,6 +74,7 @@ func (p *loadPhase) completeView(v *fault.View) {
 	t := p.test
 	v.Timing, v.Speed, v.Avoid, v.Adapt = features.Timing(t.Target), t.Speed, p.avoid, target.Adapts(t.Target)
 	v.Failovers = p.failovers
+	v.MajorityServes = t.majorityServes()
 	v.Left = max(0, t.faultTime()-v.Elapsed)
 	if needs := t.workloadNeeds(); slices.Contains(needs, capability.Lease) || slices.Contains(needs, capability.Lock) {
 		// Leases and locks are safe only if clocks agree, so clock faults must be asked for explicitly.
@@ -142,7 +145,7 @@ func (p *loadPhase) warmUp(ctx context.Context) {
 
 // coolDown continues the load on the healed cluster until the time limit. It then waits until enough calls have
 // succeeded, including a write, but no longer than the cluster may take to recover. If healing and elections took most
-// of the time, it also waits for the minimum rate.
+// of the time, it also waits for the minimum rate. At last, it probes the members of a cluster that has recovered.
 func (p *loadPhase) coolDown(ctx, loading context.Context) {
 	began, before, seen := time.Now(), p.clients.OK.Load(), p.faults.Events.Snapshot()
 	succeeded := func() float64 { return float64(p.clients.OK.Load() - before) }
@@ -156,8 +159,12 @@ func (p *loadPhase) coolDown(ctx, loading context.Context) {
 	if loading.Err() == nil {
 		p.faults.Events.Await(recovering, seen, fault.Trigger{Event: fault.WriteAcknowledged})
 	}
+	recovered := recovering.Err() == nil
 	catchingUp, cancel := context.WithTimeout(loading, maxRateWait)
 	defer cancel()
 	for succeeded() < p.test.MinRate*time.Since(began).Seconds() && wait.Sleep(catchingUp, control.PollInterval) {
+	}
+	if recovered {
+		p.probe(loading, p.faults.Cluster.Members(), func() bool { return true })
 	}
 }

@@ -179,6 +179,10 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	defer stopObserving()
 	stopComparing := r.guard.Background("the comparison of members", r.comparer.Loop)
 	defer stopComparing()
+	stopSampling := r.guard.Background("the CPU sampler", func(ctx context.Context) {
+		observe.RecordCPUWaits(ctx, r.record, r.cluster)
+	})
+	defer stopSampling()
 	if err := r.cluster.Serving(launch); err != nil {
 		return errors.Join(err, r.inspect(ctx))
 	}
@@ -217,8 +221,9 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	}
 	stopComparing()
 	stopObserving()
+	stopSampling()
 	observe.RecordFinalState(ctx, r.record, r.cluster, settle)
-	if served && !r.status.failedFast() {
+	if served && !r.status.failedFast() && !r.status.stuck.Load() { // a new leader might cure it before the dump
 		observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience())
 	}
 	if ctx.Err() == nil && !r.status.failedFast() {

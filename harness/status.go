@@ -21,6 +21,7 @@ type runStatus struct {
 	record  observe.Recorder
 	phase   atomic.Value // history.Phase
 	finding atomic.Pointer[history.Finding]
+	stuck   atomic.Bool // a cluster without faults has failed a probe
 }
 
 func (s *runStatus) enter(p history.Phase) {

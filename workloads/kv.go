@@ -209,6 +209,36 @@ func (w *storeMix) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	return callOf(op)
 }
 
+// ProbeCall returns a well-formed call of one kind, of the sort that typical clients make. A member cannot answer it
+// from its own state, except where it renews a lease or tells its TTL as the leader.
+func (w *storeMix) ProbeCall(r *rand.Rand, t workload.Turn, f string) workload.Call {
+	d := w.newGenerator(r, t)
+	lease := &mvcc.Lease{ID: d.LeaseInUse()}
+	switch f {
+	case put:
+		return callOf(d.write())
+	case remove:
+		return callOf(d.remove())
+	case txn:
+		return callOf(d.update())
+	case grant:
+		lease.TTL = probeTTL
+		return callOf(mvcc.Op{Grant: lease})
+	case keepAlive:
+		return callOf(mvcc.Op{KeepAlive: lease})
+	case revoke:
+		return callOf(mvcc.Op{Revoke: lease})
+	case timeToLive:
+		return callOf(mvcc.Op{TimeToLive: lease})
+	case compact: // to where the store has been compacted already, which destroys no evidence
+		return callOf(mvcc.Op{Compact: max(1, w.edge.Load())})
+	}
+	return callOf(d.list())
+}
+
+// probeTTL is the TTL in seconds of a lease that a probe grants.
+const probeTTL = 5
+
 // CanaryRead implements [workload.CanaryReader].
 func (*storeMix) CanaryRead(*rand.Rand, workload.Turn) workload.Call { return readAll() }
 

@@ -139,7 +139,7 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 	}
 	if f := r.Silent; f != nil && finished(h) { // a killed run may not have recorded that the machine was starved
 		node, starved := f.Calls[len(f.Calls)-1].Node, checkutil.NoCPU(h)
-		if starved != "" && !answerTimesOf(h).keptAnswering(node, period{f.Since, f.Until}) {
+		if starved != "" && !checkutil.AnswerTimesOf(h, nil).KeptAnswering(node, f.Since, f.Until) {
 			rest = checking.Unknownf("%s; but %s", f.Why, starved).Because(checking.TestedTooLittle)
 		} else {
 			add(f, replay.Reliable, "silent", true)

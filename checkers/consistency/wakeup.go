@@ -41,7 +41,7 @@ func (c wakeup) Check(ctx context.Context, h *history.History) checking.Result {
 func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 	changes, excuses := shownChangesOf(b, h), excuse.For(h)
 	values := awaitedValuesOf(b, h, changes)
-	answers := sync.OnceValue(func() answerTimes { return answerTimesOf(h) })
+	answers := sync.OnceValue(func() checkutil.AnswerTimes { return checkutil.AnswerTimesOf(h, nil) })
 	waits, woken, undecided, doubt := 0, 0, 0, ""
 	for op := range checkutil.Budgeted(b, 0, h.Calls()) {
 		if op.F() != await || op.Kind() != history.OK {
@@ -71,7 +71,7 @@ func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 			continue
 		}
 		doubt = excuses.Cause(op.Node(), excuse.NoCPU)
-		if doubt == "" || answers().keptAnswering(op.Node(), miss.period) {
+		if doubt == "" || answers().KeptAnswering(op.Node(), miss.period.from, miss.period.to) {
 			doubt = excuses.Cause(op.Node(), excuse.StalledMachine)
 		}
 		if doubt == "" {
@@ -172,3 +172,5 @@ func missedWakeup(h *history.History, waited, change history.Op, late time.Durat
 	slices.Sort(r.Ops)
 	return r
 }
+
+type period struct{ from, to time.Duration }

@@ -26,11 +26,7 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 		case !l.Wrote:
 			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
 		case len(l.Behind) > 0:
-			var names []string
-			for _, name := range l.Behind {
-				names = append(names, prose.Quote(name))
-			}
-			variant, why = "member-behind", fmt.Sprintf("%s did not catch up with the leader %s", prose.List(names), leader)
+			variant, why = "member-behind", fmt.Sprintf("%s did not catch up with the leader %s", quotedList(l.Behind), leader)
 		default:
 			continue
 		}

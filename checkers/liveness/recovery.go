@@ -15,9 +15,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// recovery checks that a cluster serves again within a time limit after the last fault is healed. This is the only
-// liveness requirement, because availability during a fault depends on the fault. On an overloaded machine, a slow
-// recovery is Unknown instead of Invalid. A cluster that never recovers is Invalid as long as its nodes got CPU time.
+// recovery checks that a cluster serves again within a time limit after the last fault is healed. If the target promises
+// it, a healthy majority must also serve during faults, and each of its members every kind of call. On an overloaded
+// machine, a slow recovery is Unknown instead of Invalid. A member that is stuck is Invalid if it got CPU time.
 type recovery struct{ checking.Options }
 
 // DefaultRecoverWithin is the default time within which a healed cluster must serve.
@@ -87,13 +87,17 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 	if doubt := excuse.For(h).Cause(excuse.AnyNode, excuse.OutsideFault); r.Verdict == checking.Invalid && doubt != "" {
 		r = checking.Unknownf("%s, but %s", r.Why, prose.Quote(doubt)).Because(checking.NotServing)
 	}
-	if r.Verdict == checking.Valid {
+	recovered := r.Verdict == checking.Valid
+	if recovered {
 		r.Why += fmt.Sprintf("; the longest time without a success was %s, from %s on",
 			prose.Seconds(a.Longest), prose.Seconds(a.From))
-		silent := judgeSilence(h, r)
-		r = judgeLeaderships(h, r)
-		if silent.Verdict == checking.Invalid || silent.Verdict == checking.Unknown && r.Verdict != checking.Invalid {
-			r = silent
+	}
+	if len(served) > 0 {
+		r = judgeStalls(h, r)
+	}
+	if recovered && r.Verdict != checking.Invalid {
+		if turns := judgeLeaderships(h, r); turns.Verdict == checking.Invalid || r.Verdict == checking.Valid {
+			r = turns
 		}
 	}
 	r.Attach = checking.Attach(KindAvailability, a)

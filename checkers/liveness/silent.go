@@ -3,10 +3,10 @@ package liveness
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -22,43 +22,56 @@ type silence struct {
 // minUnanswered is how many calls in a row must time out at a node that has responded since the last heal.
 const minUnanswered = 3
 
-// judgeSilence extends the valid result of a recovery: every member must answer or refuse calls. The final reads do not
+// memberHangs is the variant of a member that answers nothing at the end of a run.
+const memberHangs = "member-hangs"
+
+// silentMembers returns the members that neither answer nor refuse calls after the last heal. The final reads do not
 // show that where only the leader serves, and a status may come from a thread that does not hang.
-func judgeSilence(h *history.History, recovered checking.Result) checking.Result {
-	notes, excuses := h.Notes(), excuse.For(h)
-	healed, bound := lastHeal(notes), excuse.RecoverWithin(notes)
+func (j *stallJudge) silentMembers(recovered checking.Result) (stalls []stall) {
+	h, members := j.h, j.notes.MembersAt(j.h.End())
+	healed, bound := lastHeal(j.notes), excuse.RecoverWithin(j.notes)
 	silences, refusals := silencesOf(h)
-	r := recovered
-	for _, node := range notes.MembersAt(h.End()) {
+	for _, node := range members {
 		s := silences[node]
 		if s.calls == 0 || h.Call(s.last).Begin() < healed || s.heard > healed && s.calls < minUnanswered {
 			continue
 		}
 		first, last := h.Op(s.first), h.Op(s.last)
-		from, to := max(healed, first.Call.At), last.Return.At
+		during := interval{max(healed, first.Call.At), last.Return.At}
 		why := fmt.Sprintf("%s answers nothing from %s on: %s timed out, up to %s after the last heal (%s)",
-			prose.Quote(node),
-			prose.Seconds(s.heard), prose.Count(s.calls, "call"), prose.Seconds(to-healed), prose.Seconds(healed))
-		doubt := excuses.Cause(node, excuse.OutsideFault, excuse.LostSyncedData, excuse.NoCPU)
-		if to-from < bound {
+			prose.Quote(node), prose.Seconds(s.heard), prose.Count(s.calls, "call"), prose.Seconds(during.to-healed),
+			prose.Seconds(healed))
+
+		othersServe := slices.ContainsFunc(members, func(other string) bool {
+			return j.answers().Answered(other, during.from, during.to)
+		})
+		suspects := []string{node}
+		if !othersServe {
+			suspects = members
+		}
+		doubt := j.doubt(suspects, during, j.writes())
+		switch {
+		case during.to-during.from < bound:
 			doubt = fmt.Sprintf("it was not called for the whole of --recover-timeout (%s)", bound)
-		} else if !refusals && onlyLeaderServes(h) {
+		case !refusals && onlyLeaderServes(h):
 			doubt = cmp.Or(doubt, "no member ever refused a call, so followers may hold calls by design: make them refuse")
+		case recovered.Verdict != checking.Valid && !j.othersRecovered(members, during):
+			doubt = cmp.Or(doubt, "the rest of the cluster did not recover either")
 		}
-		if doubt != "" {
-			r = r.Tally.WithUndecided(1).Unknownf("%s; but %s", why, prose.Printable(doubt)).
-				Because(checkutil.OutageReason(h))
-			continue
-		}
-		unanswered := func(op history.Op) checking.Evidence {
-			return checkutil.Observation(op.Call.Index, node, op.Call.At, "did not answer a "+prose.Quote(op.Call.F))
-		}
-		f := checking.NewFinding(checking.Anomaly{Name: checking.NoRecovery, Why: why}, "",
-			unanswered(first).AsCulprit(), unanswered(last))
-		f.Variant, f.From = "member-hangs", s.heard
-		return checking.Result{Verdict: checking.Invalid, Why: why, Ops: f.Events(), Findings: []checking.Finding{f}}
+		stalls = append(stalls, stall{
+			interval: interval{s.heard, first.Call.At}, variant: memberHangs, why: why, nodes: []string{node},
+			proof: j.unansweredCalls(s.first, s.last), doubt: doubt,
+		})
 	}
-	return r
+	return stalls
+}
+
+// othersRecovered reports whether a silent member had a whole cluster to rely on for the recovery timeout: no node has
+// exited, and some member has acknowledged a write that long before the end of the silence.
+func (j *stallJudge) othersRecovered(members []string, silence interval) bool {
+	return len(j.notes.Exits) == 0 && slices.ContainsFunc(members, func(node string) bool {
+		return j.writes().Answered(node, silence.from, silence.to-excuse.RecoverWithin(j.notes))
+	})
 }
 
 func onlyLeaderServes(h *history.History) bool {

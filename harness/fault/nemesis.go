@@ -30,6 +30,9 @@ type Move struct {
 	Heal  []int  // IDs of active faults
 	// Rush, if set, is a node at which most clients make a write as soon as Start, if any, has taken effect.
 	Rush string
+	// Probe, if set, are healthy members that are asked for each kind of call. The director is not called again until
+	// they have answered or have run out of time. It needs [View].MajorityServes, and a move without Start and Heal.
+	Probe []string
 	// Wait is how long to wait before the director is asked again. It is asked earlier if one of the events in Until
 	// happens, or if one of its faults takes effect or is healed. Events that happened while it was deciding count too.
 	Wait  time.Duration

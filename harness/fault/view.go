@@ -43,6 +43,8 @@ type View struct {
 	Timing *history.Timing
 	// Adapt asks a [Director] to fit its faults to the target; see [target.Adaptive].
 	Adapt bool
+	// MajorityServes says that a [Director] can probe the members; see [target.MajorityServer].
+	MajorityServes bool
 	// Speed is as in harness.Test. Timing is in real time.
 	Speed int
 	// LogKept is the result of [target.LogCompactor].LogKept, or 0 if it is unknown.

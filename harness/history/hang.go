@@ -6,12 +6,13 @@ import (
 	"time"
 )
 
-// FHang is the Observer's note on each node, at the end of a run in which some member did not recover: a [Hang].
+// FHang is the Observer's note on a node, after a failed [Probe] or at the end of a run in which some member did not
+// recover: a [Hang].
 const FHang = "hang"
 
 // Hang says what a node was doing while the cluster, or a part of it, did not serve. It does not affect the verdict.
 type Hang struct {
-	// Unresponsive says that the last call to this node timed out, or that it failed its [Leadership].
+	// Unresponsive says that the last call to this node timed out, or that it failed a [Probe] or its [Leadership].
 	Unresponsive bool `json:"unresponsive,omitempty"`
 	// Lines are the node's most frequent log lines after Since, when the cluster last acknowledged a write.
 	Since time.Duration  `json:"since_ns"`

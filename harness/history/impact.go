@@ -119,6 +119,48 @@ func (t Impact) Served(nodes []string) bool {
 	})
 }
 
+// Survivors returns a majority of the given members that are free of faults and reach each other and the clients, while
+// each of the others is down or cut off from all of them in both directions. Any protocol that tolerates the failure
+// of a minority must then make progress. It returns nil if there is no such majority.
+func (t Impact) Survivors(members []string) []string {
+	if t.ReadOnly || t.Idle {
+		return nil
+	}
+	for _, anchor := range members {
+		survivors := slices.DeleteFunc(slices.Clone(members), func(n string) bool {
+			return slices.Contains(t.Down, n) || slices.Contains(t.Cut, Link{anchor, n})
+		})
+		if 2*len(survivors) > len(members) && t.sparesOnly(survivors, members) {
+			return survivors
+		}
+	}
+	return nil
+}
+
+// sparesOnly reports whether the impact leaves some members alone, and keeps all other members away from them.
+func (t Impact) sparesOnly(survivors, members []string) bool {
+	isOut := func(n string) bool { return slices.Contains(members, n) && !slices.Contains(survivors, n) }
+	for _, n := range slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Frozen, t.Version) {
+		if !isOut(n) {
+			return false
+		}
+	}
+	for _, l := range slices.Concat(t.Cut, t.Lossy, t.Slow, t.Stalled, t.Garbled) {
+		if !isOut(l.From) && !isOut(l.To) {
+			return false
+		}
+	}
+	for _, n := range members {
+		reaches := func(survivor string) bool {
+			return !slices.Contains(t.Cut, Link{n, survivor}) || !slices.Contains(t.Cut, Link{survivor, n})
+		}
+		if isOut(n) && !slices.Contains(t.Down, n) && slices.ContainsFunc(survivors, reaches) {
+			return false
+		}
+	}
+	return true
+}
+
 // CutOff reports whether a node has too few working two-way links to form a majority. It does not matter whether the
 // node is running.
 func (t Impact) CutOff(node string, nodes []string) bool {

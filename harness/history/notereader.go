@@ -131,6 +131,8 @@ func (r *noteReader) read(i int, rec *record) error {
 		return once(&r.Recovery, f, value, "served")
 	case FMembers:
 		return r.members(&r.Memberships, i, rec.at, "", value)
+	case FProbe:
+		return r.probe(i, rec)
 	case FTap:
 		return r.tap(i, rec.at, value)
 	case FFinding:
@@ -202,6 +204,8 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		return r.reload(i, rec, node)
 	case FLeadership:
 		return r.leadership(i, rec, node)
+	case FCPUWait:
+		return r.cpuWait(i, rec, node)
 	case FHang:
 		return r.hang(i, rec, node)
 	case FMessage:

@@ -27,7 +27,10 @@ type Notes struct {
 	// Stored has the readings of the members' disks, and Leaderships the turns of the members as leader.
 	Stored      []Said[Stored]
 	Leaderships []Said[Leadership]
-	// Hangs has what the nodes were doing at the end, if some member did not recover.
+	// Probes has the outcomes of the probes, and CPUWaits how long the members waited for a processor.
+	Probes   []Said[Probe]
+	CPUWaits []Said[CPUWait]
+	// Hangs has what the nodes were doing when some member was stuck, or did not recover.
 	Hangs []Said[Hang]
 	// Reloads has what restarted members loaded from their disks.
 	Reloads []Said[Reload]

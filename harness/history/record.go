@@ -73,6 +73,9 @@ type Test struct {
 	Lasting []string `json:"lasting,omitempty"`
 	// DirectCalls says that a call succeeds only if the node of its events answers it.
 	DirectCalls bool `json:"direct_calls,omitempty"`
+	// MajorityServes says that a healthy majority must serve while the other members are down or cut off, and that its
+	// members must answer each [Probe].
+	MajorityServes bool `json:"majority_serves,omitempty"`
 	// MinRate is how many calls per second must succeed, while a quorum is reachable, for the run to be valid.
 	MinRate float64 `json:"min_rate,omitempty"`
 	// LongFaults says that the nemesis holds some faults for longer than typical timeouts, if the run is long enough.

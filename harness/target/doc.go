@@ -133,6 +133,7 @@
 //
 //	Verdict and report
 //	ConsistencyReporter  judging by a weaker model than linearizability
+//	MajorityServer       finding members and majorities that are stuck
 //	CheckerSelector      further checkers
 //	TraitReporter        legal answers that depend on the version or the settings
 //	UpstreamBugLister    attributing findings to known bugs

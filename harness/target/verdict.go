@@ -15,6 +15,11 @@ const (
 	Eventual     = "eventual" // members converge, and no acknowledged write is lost
 )
 
+// MajorityServer is a target that may promise to tolerate the failure of any minority of its members. If MajorityServes
+// is true, a run requires a healthy majority to serve while the others are down or cut off. It also probes the healthy
+// members with each kind of call: each of them, or any if the target is [LeaderServed].
+type MajorityServer interface{ MajorityServes() bool }
+
 // CheckerSelector is a target or a workload that names checkers for its runs, in addition to those that judge every
 // run.
 type CheckerSelector interface{ Checkers() []string }

@@ -178,6 +178,7 @@ var _ interface {
 	target.ClaimParser
 	target.CredentialProvider
 	target.DirectCaller
+	target.MajorityServer
 	target.FleetRequirer
 	target.Hasher
 	target.HazardReporter
@@ -419,6 +420,9 @@ type agentSelf struct {
 
 // DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
+
+// MajorityServes implements [target.MajorityServer].
+func (*Target) MajorityServes() bool { return true }
 
 // Can implements [target.Target].
 func (t *Target) Can() []capability.Name {

@@ -114,6 +114,9 @@ type Description struct {
 	// Promise is the consistency model to check: "linearizable" (the default), "sequential", "eventual", or an
 	// isolation level. See docs/your-system/target-files.md#promises.
 	Promise string `yaml:"promise"`
+	// Majority is true if any majority of the members must serve while the others are down or cut off. Runs then check
+	// that, and probe the members for each kind of call. It is the default if the file has Raft with "all_vote".
+	Majority *bool `yaml:"majority"`
 
 	dir             string // the file's directory
 	flagsSet        bool   // Flags has the values of a run, and not only the defaults
@@ -211,7 +214,7 @@ func Parse(path string, text []byte) (*Description, error) {
 	for _, check := range []func() (field string, err error){
 		d.checkNames, func() (string, error) { return d.findPrograms(dir) }, d.checkCalls, d.checkStart, d.checkRoles,
 		d.checkSetup, d.checkTemplates, d.bridge, d.checkRequests, d.checkStatus, d.checkExpressions,
-		d.checkPromise, d.checkRaft, d.checkDefaults, d.checkDump,
+		d.checkPromise, d.checkMajority, d.checkRaft, d.checkDefaults, d.checkDump,
 	} {
 		if field, err := check(); err != nil {
 			return nil, doc.Wrap(field, err)

@@ -2,6 +2,7 @@ package described
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,23 @@ func (t *Target) Promise() string {
 		return string(serial.StrictSerializable) // its name for transactions
 	}
 	return promise
+}
+
+// MajorityServes implements [target.MajorityServer].
+func (t *Target) MajorityServes() bool {
+	d := t.description
+	if d.Majority != nil {
+		return *d.Majority
+	}
+	return d.Raft != nil && d.Raft.AllVote && d.Serves != servesByKey
+}
+
+// checkMajority refuses the promise for a sharded system, in which each key has its own replicas.
+func (d *Description) checkMajority() (field string, err error) {
+	if d.Majority != nil && *d.Majority && d.Serves == servesByKey {
+		err = errors.New(`with "serves: by-key", a majority of the members need not have every key`)
+	}
+	return "majority", err
 }
 
 // hasKeys reports whether clients have operations on single keys.

@@ -48,6 +48,7 @@ var _ interface {
 	target.ConsistencyReporter
 	target.DefaultsProvider
 	target.DirectCaller
+	target.MajorityServer
 	target.FaultExcluder
 	target.FleetRequirer
 	target.Initializer

@@ -158,6 +158,7 @@ var _ interface {
 	target.ClaimParser
 	target.CredentialProvider
 	target.DirectCaller
+	target.MajorityServer
 	target.FleetRequirer
 	target.Hasher
 	target.HazardReporter
@@ -267,6 +268,9 @@ func parse(text string) (v version, err error) {
 
 // DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
+
+// MajorityServes implements [target.MajorityServer].
+func (*Target) MajorityServes() bool { return true }
 
 // Can implements [target.Target].
 func (t *Target) Can() []capability.Name {

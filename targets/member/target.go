@@ -32,6 +32,8 @@ type Target struct {
 	Judges  []string // the names of additional checkers
 	// Leaderless marks a protocol in which every member serves requests and none leads.
 	Leaderless bool
+	// Majority marks a protocol that serves while any minority of its members has failed.
+	Majority bool
 }
 
 var _ interface {
@@ -39,12 +41,16 @@ var _ interface {
 	target.CheckerSelector
 	target.ClaimParser
 	target.DirectCaller
+	target.MajorityServer
 	target.StatusReporter
 	target.TimingReporter
 } = (*Target)(nil)
 
 // Caveat implements [target.CaveatReporter].
 func (t *Target) Caveat() string { return t.Warning }
+
+// MajorityServes implements [target.MajorityServer].
+func (t *Target) MajorityServes() bool { return t.Majority }
 
 // Timing implements [target.TimingReporter].
 func (t *Target) Timing() history.Timing { return t.Times }

@@ -94,6 +94,7 @@ var _ interface {
 	target.CaveatReporter
 	target.CheckerSelector
 	target.DirectCaller
+	target.MajorityServer
 	target.FleetRequirer
 	target.Hasher
 	target.SizeChecker
@@ -186,6 +187,9 @@ func quote(value string) string {
 
 // DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
+
+// MajorityServes implements [target.MajorityServer].
+func (*Target) MajorityServes() bool { return true }
 
 // Can implements [target.Target].
 func (*Target) Can() []capability.Name {

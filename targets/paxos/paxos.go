@@ -96,12 +96,13 @@ func New(decrees string, bugs ...string) (*member.Target, error) {
 		return nil, err
 	}
 	if decrees == Single {
-		return &member.Target{Command: Command, Args: []string{"--decrees", decrees}, Leaderless: true}, nil
+		return &member.Target{Command: Command, Args: []string{"--decrees", decrees}, Leaderless: true, Majority: true}, nil
 	}
 	t := &member.Target{
-		Command: Command,
-		Times:   history.Timing{Heartbeat: core.AliveEvery * member.TickTime, Election: core.Silence * member.TickTime},
-		Judges:  []string{"state", "leader"},
+		Command:  Command,
+		Majority: true,
+		Times:    history.Timing{Heartbeat: core.AliveEvery * member.TickTime, Election: core.Silence * member.TickTime},
+		Judges:   []string{"state", "leader"},
 	}
 	if len(bugs) > 0 {
 		t.Args = []string{"--bug", strings.Join(bugs, ",")}

@@ -38,6 +38,7 @@ var _ interface {
 	target.CheckerSelector
 	target.ClaimParser
 	target.DirectCaller
+	target.MajorityServer
 	target.LeaderMover
 	target.LogCompactor
 	target.MembershipChanger
@@ -71,6 +72,9 @@ func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 
 // DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
+
+// MajorityServes implements [target.MajorityServer].
+func (*Target) MajorityServes() bool { return true }
 
 // Can implements [target.Target].
 func (t *Target) Can() []capability.Name {

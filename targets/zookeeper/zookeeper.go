@@ -125,6 +125,7 @@ var _ interface {
 	target.CheckerSelector
 	target.ClaimParser
 	target.DirectCaller
+	target.MajorityServer
 	target.FaultExcluder
 	target.FleetRequirer
 	target.LockProvider
@@ -187,6 +188,9 @@ func (t *Target) Spec(p node.Placement) node.Spec {
 
 // DirectCalls implements [target.DirectCaller].
 func (*Target) DirectCalls() bool { return true }
+
+// MajorityServes implements [target.MajorityServer].
+func (*Target) MajorityServes() bool { return true }
 
 // Can implements [target.Target].
 func (*Target) Can() []capability.Name {

@@ -124,6 +124,31 @@ func raced(l *Ledger, high, low history.Message, entered, led time.Duration) boo
 	return l.HeartbeatRaced("n1", high, low, entered, led)
 }
 
+func voters(at time.Duration, nodes ...string) event {
+	return func(l *Ledger) { said(&l.notes.Voters, "n1", at, history.Members{Nodes: nodes}) }
+}
+
+func onlyN2Votes(at time.Duration) event { return voters(at, "n2", "n3") }
+func allVote(at time.Duration) event     { return voters(at, "n1", "n2", "n3") }
+
+// uncertain asks whether n1 and n2 are a quorum of three nodes for a second.
+func uncertain(from time.Duration, events ...event) bool {
+	l := run(events...)
+	l.notes.Test.Nodes = []string{"n1", "n2", "n3"}
+	return l.QuorumUncertain(0, []string{"n1", "n2"}, from, from+s, func(history.Call) bool { return true })
+}
+
+func waited(node string, share float64) event {
+	return func(l *Ledger) { said(&l.notes.CPUWaits, node, 20*s, history.CPUWait{Over: 10 * s, Share: share}) }
+}
+
+var lateController = machine(history.Machine{LateP99: s, LateMax: s})
+
+// starves asks whether n1 was starved from 10 s to 20 s.
+func starves(clientsRan bool, events ...event) bool {
+	return run(events...).Starves("n1", 10*s, 20*s, clientsRan) != ""
+}
+
 func decides(inside, outside bool) boundary {
 	return func(*Rule) (bool, bool) { return inside, outside }
 }
@@ -217,6 +242,12 @@ func TestBoundaries(t *testing.T) {
 			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),
 			needs(trait(history.ChangesVoters), nothing, tap(history.Tap{Off: "no tap"})),
 		},
+		UncertainQuorum: {
+			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(11*s)), uncertain(21*s, onlyN2Votes(10*s), allVote(11*s), succeeded(t, "write"))),
+			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(19*s+1), succeeded(t, "write")), uncertain(21*s, onlyN2Votes(10*s), allVote(19*s), succeeded(t, "write"))),
+			decides(uncertain(21*s, onlyN2Votes(22*s)), uncertain(21*s, onlyN2Votes(22*s+1))),
+			decides(uncertain(0, trait(history.ChangesVoters)), uncertain(0)),
+		},
 		TapLoss: {decides(run(tap(history.Tap{Lost: "gap"})).TapMissed(1), run(tap(history.Tap{Lost: "gap"})).TapMissed(0))},
 		Launch:  {ends(3*s-1, loads)},
 		Outage:  {begins(10*s, pause), ends(10*s, pause), onlyItsNode(pause), needs(pause, cut)},
@@ -269,7 +300,12 @@ func TestBoundaries(t *testing.T) {
 			needs(machine(history.Machine{LateP99: s/10 + 1}), machine(history.Machine{LateP99: s / 10})),
 			needs(machine(history.Machine{LateMax: 2*s + 1}), machine(history.Machine{LateMax: 2 * s})),
 		},
-		NoCPU:          {needs(cpuWait(0.5), cpuWait(0.49), busy), needs(busy, nothing, cpuWait(1))},
+		NoCPU: {
+			needs(cpuWait(0.5), cpuWait(0.49), busy), needs(busy, nothing, cpuWait(1)),
+			decides(starves(false, waited("n1", 0.5)), starves(false, waited("n1", 0.49), waited("n2", 1), busy, cpuWait(1))),
+			decides(starves(false, busy, waited("n2", 0)), starves(false, busy, waited("n1", 0))),
+			decides(starves(false, lateController, waited("n1", 0)), starves(true, lateController, waited("n1", 0))),
+		},
 		StalledMachine: {needs(machine(history.Machine{LateMax: s}), machine(history.Machine{LateMax: s - 1}))},
 		OutsideFault: {
 			needs(func(l *Ledger) { l.notes.Test.ExternalFaults = true }, func(l *Ledger) { l.notes.Test.Attached = true }),

@@ -60,11 +60,37 @@ func DelaysElection(notes *history.Notes, excess time.Duration) bool {
 func NodesRan(wait *float64) bool { return wait != nil && *wait < starvedWait }
 
 func noCPU(l *Ledger) []Window {
-	if r, m := l.notes.Recovery, l.notes.Machine; r != nil && NodesRan(r.CPUWait) &&
-		m != nil && m.LateP99 <= starvedLate && m.LateMax <= RecoverWithin(l.notes)/2 {
+	if r := l.notes.Recovery; r != nil && NodesRan(r.CPUWait) && l.controllerRan() {
 		return nil
 	}
 	return starved(l)
+}
+
+func (l *Ledger) controllerRan() bool {
+	m := l.notes.Machine
+	return m != nil && m.LateP99 <= starvedLate && m.LateMax <= RecoverWithin(l.notes)/2
+}
+
+// Starves decides [NoCPU] for one member and a period, and returns the cause or "". The waits of other members do not
+// count. clientsRan says that calls were answered throughout, which proves more than the controller's timers.
+func (l *Ledger) Starves(node string, from, to time.Duration, clientsRan bool) string {
+	var measured, waited time.Duration
+	for _, w := range l.notes.CPUWaits {
+		if overlap := min(to, w.At) - max(from, w.At-w.What.Over); w.Node == node && overlap > 0 {
+			measured += overlap
+			waited += time.Duration(w.What.Share * float64(overlap))
+		}
+	}
+	share := waited.Seconds() / measured.Seconds()
+	switch {
+	case 2*measured <= to-from:
+		return l.Cause(node, NoCPU)
+	case share >= starvedWait:
+		return fmt.Sprintf("%s was starved: it waited for a CPU %.0f %% of that time", node, 100*share)
+	case !clientsRan && !l.controllerRan():
+		return l.Cause(node, Starved)
+	}
+	return ""
 }
 
 func (l *Ledger) stalled(least time.Duration) []Window {

@@ -133,6 +133,15 @@ var (
 		Period:   "the rest of the run; all of it if the server changed the voters by itself",
 		Why:      "Half of the members are a majority while one is not a voter.",
 	})
+	UncertainQuorum = rule(Rule{
+		Name:     "uncertain-quorum",
+		Checkers: []string{"recovery"},
+		Event:    "the members or voters change, or the settings let the server change its voters",
+		Anomaly:  "the survivors of a fault do not serve, and lack a majority of the old or the new list",
+		Node:     "any",
+		Period:   "until a survivor acknowledges a later write; with those settings, the whole run",
+		Why:      "A member may not know yet that the change is committed.",
+	})
 	TapLoss = rule(Rule{
 		Name:     "tap-loss",
 		Checkers: []string{"wire"},
@@ -373,9 +382,10 @@ var (
 		Event: "the machine is starved, and a node may have waited for a CPU half of the time, or sunder's timers " +
 			"are often late, or once by half of --recover-timeout",
 		Anomaly: "a recovery, an upgrade, convergence or a notification never comes",
-		Node:    "any; for a notification, not one that answered in 6 of 10 equal parts of the delay",
-		Period:  "the whole run",
-		Why:     "The nodes or the clients may not have run.",
+		Node: "any; for a stuck member, only one that itself waited half of the time; not one that answered in 6 of 10 " +
+			"equal parts of the delay (with writes, if its reads are stuck)",
+		Period: "the whole run, or the time in which the member is stuck",
+		Why:    "The nodes or the clients may not have run.",
 	})
 	StalledMachine = rule(Rule{
 		Name: "stalled-machine", Effect: Undecided, windows: stalledMachine,

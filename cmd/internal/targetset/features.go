@@ -34,6 +34,7 @@ type optional struct {
 	target.LoadParser
 	target.LockProvider
 	target.LogCompactor
+	target.MajorityServer
 	target.MembershipChanger
 	target.Namer
 	target.Operator

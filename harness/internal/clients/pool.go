@@ -44,6 +44,7 @@ type Pool struct {
 	groups   []*clientGroup
 	pacer    *pacer // may be nil
 	rush     rush
+	probe    atomic.Pointer[probe] // nil between probes
 	inferred inferredLeader
 	began    time.Time   // the start of the load
 	healing  atomic.Bool // the faults have ended

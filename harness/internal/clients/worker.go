@@ -69,6 +69,9 @@ func (w *worker) work(loading, running context.Context) {
 			rushed = at
 			w.writeAt(running, at.node)
 		}
+		if w.joinProbe(running) {
+			continue
+		}
 		if now := w.group.share(w.pool.pacer.pace(w.pool.load()), w.pool.Clients); now != load {
 			load, due = now, w.nextDue(time.Now(), now)
 		}

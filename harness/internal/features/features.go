@@ -20,6 +20,12 @@ func OnlyLeaderServes(t target.Target) bool {
 	return ok && l.OnlyLeaderServes()
 }
 
+// MajorityServes reports whether a healthy majority must serve.
+func MajorityServes(t target.Target) bool {
+	m, ok := t.(target.MajorityServer)
+	return ok && m.MajorityServes()
+}
+
 // ServesByKey reports whether each member may serve only some keys.
 func ServesByKey(t target.Target) bool {
 	s, ok := t.(target.Sharded)

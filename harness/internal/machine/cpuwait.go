@@ -2,8 +2,10 @@ package machine
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -21,17 +23,42 @@ func WatchCPUWait(nodes []Process) (share func() *float64) {
 		if len(now) < len(nodes) {
 			return nil
 		}
-		var longest time.Duration
+		longest := 0.0
 		for root, threads := range now {
-			var sum time.Duration
-			for thread, waited := range threads {
-				sum += waited - before[root][thread]
-			}
-			longest = max(longest, sum)
+			longest = max(longest, waitShare(before[root], threads, time.Since(began)))
 		}
-		s := min(1, max(0, longest.Seconds()/max(time.Since(began), time.Millisecond).Seconds()))
-		return &s
+		return &longest
 	}
+}
+
+// SampleCPUWaits is like [WatchCPUWait], for each of some named nodes. The returned function reports the time since
+// its last call, and the shares of the nodes that run now.
+func SampleCPUWaits(nodes map[string]Process) (sample func() (shares map[string]float64, over time.Duration)) {
+	all := slices.Collect(maps.Values(nodes))
+	began := time.Now()
+	before := cpuWaits(all)
+	return func() (map[string]float64, time.Duration) {
+		now := cpuWaits(all)
+		over := time.Since(began)
+		shares := map[string]float64{}
+		for name, p := range nodes {
+			if pid := p.Pid(); now[pid] != nil {
+				shares[name] = waitShare(before[pid], now[pid], over)
+			}
+		}
+		began = began.Add(over)
+		before = now
+		return shares, over
+	}
+}
+
+// waitShare returns the waits of a node's threads between two readings, as a fraction of the time between those.
+func waitShare(before, now map[string]time.Duration, over time.Duration) float64 {
+	var sum time.Duration
+	for thread, waited := range now {
+		sum += waited - before[thread]
+	}
+	return min(1, max(0, sum.Seconds()/max(over, time.Millisecond).Seconds()))
 }
 
 // cpuWaits returns how long each thread has waited for a CPU, by the process ID of its node.

@@ -35,6 +35,7 @@ type Observer struct {
 	outage *outage
 
 	retired atomic.Bool
+	dumped  atomic.Bool // the history has the notes of a hang
 
 	mu      sync.Mutex
 	nodes   map[string]*observedNode

@@ -19,6 +19,7 @@ type outage struct {
 	invoked       map[int]time.Duration // by process
 	writing       map[int]bool          // by process: whether its last call must be committed
 	unresponsive  map[string]bool       // see [history.Hang]
+	stuck         []string              // the members that have failed a probe
 	notServing    bool
 	healed, wrote time.Duration               // the start of the heal phase, and the last acknowledged write
 	writeFailed   bool                        // since then
@@ -72,6 +73,15 @@ func (o *outage) seeNote(e history.Event) {
 		}
 	case history.FRecovery:
 		o.notServing = !decode[history.Recovery](e).Served
+	case history.FProbe:
+		probe := decode[history.Probe](e)
+		for _, u := range probe.Unanswered {
+			if u.Node == "" {
+				o.stuck = append(o.stuck, probe.Members...)
+			} else {
+				o.stuck = append(o.stuck, u.Node)
+			}
+		}
 	case history.FLeadership:
 		turn := decode[history.Leadership](e)
 		o.unresponsive[e.Node] = o.unresponsive[e.Node] || !turn.Wrote
@@ -102,13 +112,14 @@ func (o *outage) hangs(members []string) map[string]history.Hang {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	noWrites := o.writeFailed && o.wrote < o.healed
-	if !o.notServing && !noWrites && !slices.ContainsFunc(members, func(m string) bool { return o.unresponsive[m] }) {
+	unresponsive := func(node string) bool { return o.unresponsive[node] || slices.Contains(o.stuck, node) }
+	if !o.notServing && !noWrites && !slices.ContainsFunc(members, unresponsive) {
 		return nil
 	}
 	all := map[string]history.Hang{}
 	for _, name := range o.test.Nodes {
 		lines := cmp.Or(o.repeats[name], &nodelog.Repeats{}).Most()
-		all[name] = history.Hang{Unresponsive: o.unresponsive[name], Since: o.wrote, Lines: lines}
+		all[name] = history.Hang{Unresponsive: unresponsive(name), Since: o.wrote, Lines: lines}
 	}
 	return all
 }

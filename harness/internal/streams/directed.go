@@ -44,6 +44,9 @@ func (d *directedDriver) run(ctx, whole context.Context) {
 			return
 		}
 		d.start(ctx, move)
+		if len(move.Probe) > 0 && move.Start == nil && len(move.Heal) == 0 {
+			s.env.Probe(move.Probe, s.faults.undisturbed())
+		}
 		d.wait(ctx, move, seen)
 	}
 }

@@ -42,6 +42,8 @@ type Env struct {
 	FailedFast func() bool
 	// Rush sends most clients to a node; see [fault.Move].Rush.
 	Rush func(node string)
+	// Probe asks members for each kind of call, for as long as undisturbed is true; see [fault.Move].Probe.
+	Probe func(members []string, undisturbed func() bool)
 	// CompleteView adds the test's settings, such as timing and speed, to the view of a [fault.Director].
 	CompleteView func(*fault.View)
 	// WarmUp waits until the cluster is ready for its first fault.

@@ -137,6 +137,19 @@ func (a *ledgerAccount) active() (faults []fault.Active) {
 	return faults
 }
 
+// undisturbed returns a function that reports whether no fault has begun since, and the account owns all active ones.
+func (a *ledgerAccount) undisturbed() func() bool {
+	a.ledger.mu.Lock()
+	defer a.ledger.mu.Unlock()
+	begun := a.ledger.nextID
+	alone := !slices.ContainsFunc(a.ledger.active, func(f *activeFault) bool { return f.owner != a || f.Changing })
+	return func() bool {
+		a.ledger.mu.Lock()
+		defer a.ledger.mu.Unlock()
+		return alone && a.ledger.nextID == begun
+	}
+}
+
 // remaining returns the faults that are left to heal when the stream has ended.
 func (a *ledgerAccount) remaining() []*activeFault {
 	a.ledger.mu.Lock()

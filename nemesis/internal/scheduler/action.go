@@ -30,6 +30,7 @@ const (
 	mute                      // cut their outgoing links
 	deafen                    // cut their incoming links
 	holdOne                   // hold one connection of each link between them and the leader
+	holdAll                   // hold the links among them
 	lagIn                     // delay their incoming links by several election timeouts
 	lagOut                    // delay their outgoing links by several election timeouts
 	slowIn                    // delay their incoming links by most of an election timeout, more than a heartbeat
@@ -119,6 +120,8 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 			return nil
 		}
 		return inject("hold-connection", "")
+	case holdAll:
+		return holdAmong(selector.Up(v, nodes))
 	case freeze:
 		return inject("freeze", "")
 	case suspend:

@@ -61,7 +61,7 @@ func timeFor(failovers int, v fault.View) time.Duration {
 }
 
 // attempt is the scenario of the next failover. The fault hits a steady leader amid a rush of writes, and lasts until
-// its successor has served.
+// its successor has served and the survivors have been probed.
 func (q *requiredFailovers) attempt(r *rand.Rand) []step {
 	q.current = q.pending[0]
 	q.pending = q.pending[1:]
@@ -70,7 +70,7 @@ func (q *requiredFailovers) attempt(r *rand.Rand) []step {
 	return []step{
 		awaitAgreement, awaitLeader, rush(leader), awaitWrite,
 		awaitLeader, begin(q.current.action, leader), awaitEffect, q.awaitSuccessor,
-		rush(leader), awaitWrite, wait(r, 0.5, 1.5),
+		rush(leader), awaitWrite, wait(r, 0.5, 1.5), probe,
 	}
 }
 
@@ -88,7 +88,7 @@ func (q *requiredFailovers) finish(v fault.View, took time.Duration) {
 // awaitSuccessor waits until another member leads. It abandons the attempt if the fault had no effect, or on timeout.
 func (q *requiredFailovers) awaitSuccessor(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	if len(v.Standing) == 0 || v.Standing[0].Unconfirmed {
-		p.abandon()
+		p.abandon(v)
 		return fault.Move{}, true
 	}
 	if p.leaderless { // the node may lead all the same, so the others get time for an election
@@ -113,7 +113,7 @@ func (q *requiredFailovers) awaitSuccessor(p *play, _ *rand.Rand, v fault.View) 
 		return fault.Move{Wait: probeInterval}, false
 	}
 	q.settled = v.Adapt // an unknown system may never replace its leader
-	p.abandon()
+	p.abandon(v)
 	return fault.Move{}, true
 }
 

@@ -35,12 +35,12 @@ type faultKey struct {
 	role   string
 }
 
-// newPlay starts a scenario. All faults are healed before and after its steps.
+// newPlay starts a scenario. All faults are healed before and after its steps, and then the members are probed.
 func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
 	return &play{
 		Catalogue: c, faults: map[faultKey][]int{}, background: map[faultKey]bool{},
 		steps: slices.Concat(
-			[]step{healAll, awaitUp(all), awaitService, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll}),
+			[]step{healAll, awaitUp(all), awaitService, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll, probe}),
 	}
 }
 
@@ -60,7 +60,7 @@ func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 		if done {
 			p.steps, p.began = p.steps[1:], nil
 		}
-		if !done || m.Start != nil || len(m.Heal) > 0 || m.Rush != "" {
+		if !done || m.Start != nil || len(m.Heal) > 0 || m.Rush != "" || len(m.Probe) > 0 {
 			m.Wait = max(m.Wait, time.Millisecond)
 			return m, false
 		}
@@ -68,8 +68,14 @@ func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	return m, true
 }
 
-// abandon drops the steps after the current one.
-func (p *play) abandon() { p.steps = []step{p.steps[0], healAll} }
+// abandon drops the steps after the current one. If an election is overdue, a heal would hide why, so the faults of a
+// minority are kept until the others have been probed.
+func (p *play) abandon(v fault.View) {
+	p.steps = []step{p.steps[0], healAll, probe}
+	if v.MajorityServes {
+		p.steps = slices.Insert(p.steps, 1, surface(), keepMinority(false))
+	}
+}
 
 // left returns the time until the current step has lasted the given number of election timeouts.
 func (p *play) left(v fault.View, timeouts float64) time.Duration {
@@ -297,7 +303,7 @@ func awaitTerm(role string) step {
 func (p *play) awaitRoles(v fault.View) (fault.Move, bool) {
 	left := p.left(v, patience)
 	if left <= 0 {
-		p.abandon()
+		p.abandon(v)
 	}
 	news := []fault.Trigger{{Event: fault.LeaderElected}, {Event: fault.RoleChanged}}
 	return fault.Move{Wait: left, Until: news}, left <= 0

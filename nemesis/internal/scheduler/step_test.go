@@ -25,12 +25,21 @@ func ledByN1(n int) fault.View {
 // perform plays a scenario to its end, and returns the faults that it began. Faults take effect at once. If elects is
 // set, a node that no fault hits is elected whenever the play waits for that.
 func perform(t *testing.T, s scenario, seed uint64, v fault.View, elects bool) (begun []fault.Fault) {
+	begun, _ = performProbing(t, s, seed, v, elects)
+	return begun
+}
+
+// performProbing is like perform, and also returns the members of each probe.
+func performProbing(t *testing.T, s scenario, seed uint64, v fault.View, elects bool) (begun []fault.Fault, probes [][]string) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	for p := newPlay(builtIn(), r, s); ; {
 		m, over := p.next(r, v)
 		if over {
 			require.Empty(t, v.Standing, "all is healed")
-			return begun
+			return begun, probes
+		}
+		if m.Probe != nil {
+			probes = append(probes, m.Probe)
 		}
 		require.Less(t, v.Elapsed, 10*time.Second, "it ends")
 		v.Standing = afterHealing(v, m.Heal).Standing

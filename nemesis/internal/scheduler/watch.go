@@ -63,6 +63,9 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 			return
 		}
 		next = w.candidate.scenario
+		if v.MajorityServes && len(v.Nodes) >= minNodes && r.IntN(cutShortOneIn) == 0 {
+			next = cutShort(next)
+		}
 	default:
 		return
 	}
@@ -120,6 +123,9 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
 		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
 		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
+		if v.MajorityServes && w.swarm.supports(v, "hold") {
+			w.candidates = append(w.candidates, candidate{scenario: splitVote, weight: 2})
+		}
 		if w.search && tapped(v) {
 			w.candidates = append(w.candidates, candidate{scenario: longCalm, weight: 3})
 		}

@@ -1,0 +1,117 @@
+package liveness
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// stalledMajorities returns the times in which a healthy majority committed nothing while the other members were out.
+// It also counts the periods in which such a majority did commit.
+func (j *stallJudge) stalledMajorities(periods []healthyPeriod) (stalls []stall, served int) {
+	commits := j.commitTimes()
+	for _, p := range periods {
+		if len(p.out) == 0 {
+			continue
+		}
+		first, _ := slices.BinarySearch(commits, p.from)
+		end, _ := slices.BinarySearch(commits, p.to)
+		if j.committedIn(p) {
+			served++
+		}
+		from := p.from
+		for _, to := range append(slices.Clone(commits[first:end]), p.to) {
+			if s, ok := j.stalledMajority(p, interval{from, to}); ok {
+				stalls = append(stalls, s)
+			}
+			from = to
+		}
+	}
+	return stalls, served
+}
+
+// commitTimes returns the sorted ends of the calls that show a quorum.
+func (j *stallJudge) commitTimes() (ends []time.Duration) {
+	for c := range j.h.Calls() {
+		if (c.Kind() == history.OK || c.Err() == history.Mismatch) && j.needsQuorum(c) {
+			ends = append(ends, c.End())
+		}
+	}
+	slices.Sort(ends)
+	return ends
+}
+
+// committedIn reports whether a survivor acknowledged a write in a period.
+func (j *stallJudge) committedIn(p healthyPeriod) bool {
+	return slices.ContainsFunc(p.survivors, func(node string) bool {
+		return j.writes().Answered(node, p.from, p.to)
+	})
+}
+
+// stalledMajority judges a gap between two commits. Clients must have tried to write at the survivors throughout.
+func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok bool) {
+	bound := j.serveWithin()
+	if gap.to-gap.from < bound {
+		return s, false
+	}
+	var tried []history.Call
+	for c := range j.h.Calls() {
+		if c.Begin() >= gap.to {
+			break
+		}
+		refused := c.Err() == history.OverLimit || c.Err() == history.Taken
+		inGap := c.Begin() >= gap.from && j.returned(c) <= gap.to
+		if inGap && c.Kind() != history.OK && !refused && j.needsQuorum(c) && slices.Contains(p.survivors, c.Node()) {
+			tried = append(tried, c)
+		}
+	}
+	if len(tried) < minUnanswered {
+		return s, false
+	}
+	first := tried[0]
+	last := slices.MaxFunc(tried, func(a, b history.Call) int { return cmp.Compare(j.returned(a), j.returned(b)) })
+	if j.returned(last)-first.Begin() < bound {
+		return s, false
+	}
+	if j.excuses.QuorumUncertain(first.Index(), p.survivors, gap.from, gap.to, j.needsQuorum) {
+		return s, false
+	}
+
+	s = stall{interval: gap, nodes: p.survivors, proof: j.unansweredCalls(first.Index(), last.Index())}
+	s.variant = "majority-cannot-write"
+	failure := "committed nothing"
+	if j.leaderless(p.survivors, gap) {
+		s.variant = "majority-has-no-leader"
+		failure = "elected no leader"
+	}
+	s.why = fmt.Sprintf("a healthy majority does not serve: for %s from %s on, with %s down or cut off, %s %s, "+
+		"and none of %s succeeded (the limit is %s)", prose.Seconds(gap.to-gap.from), prose.Seconds(gap.from),
+		quotedList(p.out), quotedList(p.survivors), failure, prose.Count(len(tried), "write"), bound)
+	s.doubt = j.doubt(p.survivors, gap, j.writes())
+	return s, true
+}
+
+// returned returns when a client stopped waiting for a call, even if its outcome is indeterminate.
+func (j *stallJudge) returned(c history.Call) time.Duration {
+	return j.h.Event(j.h.Op(c.Index()).Return.Index).At
+}
+
+// leaderless reports whether all survivors reported their roles, and none of them led in the second half of a gap.
+func (j *stallJudge) leaderless(survivors []string, gap interval) bool {
+	middle := gap.from + (gap.to-gap.from)/2
+	statuses := j.notes.Statuses
+	statuses = statuses[:sort.Search(len(statuses), func(i int) bool { return statuses[i].At > gap.to })]
+	led := map[string]bool{}
+	for _, s := range statuses {
+		led[s.Node] = s.What.Role == "leader" || led[s.Node] && s.At > middle
+	}
+	return len(j.notes.Claims) > 0 && !slices.ContainsFunc(survivors, func(node string) bool {
+		leader, reported := led[node]
+		return leader || !reported
+	})
+}

@@ -1,0 +1,197 @@
+package liveness
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// A stuckRun is a made-up run of three nodes, with a load of a minute and a recovery timeout of 10 s. Each node gets a
+// read and a write every second.
+type stuckRun struct {
+	// answers says whether a node answers a call that begins in some second.
+	answers   func(node, f string, second int) bool
+	more      []history.Event
+	noPromise bool
+	election  time.Duration
+}
+
+func note[T any](second int, f, node string, value T) history.Event {
+	process := history.Observer
+	if node == "" {
+		process = history.Controller
+	}
+	return checktest.NoteEvent(time.Duration(second)*time.Second, process, f, node, value)
+}
+
+func (s stuckRun) check(t *testing.T) checking.Result {
+	nodes := checktest.NodesUnderTest
+	events := []history.Event{
+		note(0, history.FTest, "", history.Test{
+			Version: 1, Nodes: nodes, Checkers: []string{"recovery"}, Operations: []string{"read", "write"},
+			Reads: []string{"read"}, RecoverWithin: 10 * time.Second, OpTimeout: 800 * time.Millisecond,
+			MajorityServes: !s.noPromise, Timing: &history.Timing{Election: s.election},
+		}),
+		note(0, history.FPhase, "", history.PhaseLoad),
+		note(1, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"}),
+		note(1, history.FStatus, "n2", history.Status{Role: "follower", Term: 1}),
+		note(1, history.FStatus, "n3", history.Status{Role: "follower", Term: 1}),
+		note(60, history.FPhase, "", history.PhaseRecover),
+		note(61, history.FRecovery, "", history.Recovery{Served: true}),
+		note(62, history.FPhase, "", history.PhaseFinal),
+		note(63, history.FPhase, "", history.PhaseEnd),
+	}
+	for second := range 60 {
+		for _, node := range nodes {
+			start := 1000*second + 100
+			for _, c := range []checktest.Call{checktest.Read("k", "1", start, start+10), checktest.Write("k", 1, start, start+10)} {
+				if !s.answers(node, c.F, second) {
+					c.End = start + 800
+					c = checktest.Failed(c)
+					if c.F == "write" {
+						c = checktest.Indeterminate(c)
+					}
+				}
+				events = append(events, checktest.CallEvents(len(events), checktest.AtNode(node, c))...)
+			}
+		}
+	}
+	events = append(events, s.more...)
+	slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.At, b.At) })
+	h := &history.History{}
+	for _, e := range events {
+		require.NoError(t, h.Append(e))
+	}
+	require.NoError(t, h.Notes().Err())
+	return checktest.Check(t, "recovery", h)
+}
+
+func requireVerdict(t *testing.T, r checking.Result, verdict checking.Verdict, why string) {
+	t.Helper()
+	require.Equal(t, verdict, r.Verdict, r.Why)
+	require.Contains(t, r.Why, why)
+}
+
+// faultFor returns a fault from 10 s to 40 s.
+func faultFor(id int, impact history.Impact) []history.Event {
+	return checktest.FaultEvents(id, 10*time.Second, 40*time.Second, impact)
+}
+
+func waits(node string, share float64) history.Event {
+	return note(60, history.FCPUWait, node, history.CPUWait{Over: time.Minute, Share: share})
+}
+
+func TestAHealthyMajorityMustServe(t *testing.T) {
+	outage := func(seconds int) func(string, string, int) bool {
+		return func(_, _ string, second int) bool { return second < 15 || second >= 15+seconds }
+	}
+	n1 := []string{"n1"}
+	killed := faultFor(0, history.Impact{Down: n1, Killed: n1})
+	with := func(more ...history.Event) []history.Event { return slices.Concat(killed, more) }
+	oneWay := []history.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}
+	erased := checktest.FaultEvents(1, time.Second, 2*time.Second, history.Impact{Down: []string{"n2"}, Erased: []string{"n2"}})
+
+	for name, tt := range map[string]struct {
+		run     stuckRun
+		verdict checking.Verdict
+		detail  string
+	}{
+		"no leader":     {stuckRun{answers: outage(11), more: killed}, checking.Invalid, "n2 and n3 elected no leader"},
+		"in time":       {stuckRun{answers: outage(10), more: killed}, checking.Valid, "a majority served without the others once"},
+		"no promise":    {stuckRun{answers: outage(20), more: killed, noPromise: true}, checking.Valid, ""},
+		"long rounds":   {stuckRun{answers: outage(20), more: killed, election: 2 * time.Second}, checking.Valid, ""},
+		"a one-way cut": {stuckRun{answers: outage(20), more: faultFor(0, history.Impact{Cut: oneWay})}, checking.Valid, ""},
+		"an idle leader": {
+			stuckRun{answers: outage(20), more: with(note(16, history.FStatus, "n2", history.Status{Role: "leader", Term: 2}))},
+			checking.Invalid, "n2 and n3 committed nothing",
+		},
+		"a second fault": {
+			stuckRun{answers: outage(20), more: with(faultFor(1, history.Impact{Disk: []string{"n2"}})...)}, checking.Valid, "",
+		},
+		"a survivor starves": {
+			stuckRun{answers: outage(20), more: with(waits("n2", 0.6), waits("n3", 0))}, checking.Unknown, "n2 was starved",
+		},
+		"the minority starves": {
+			stuckRun{answers: outage(20), more: with(waits("n1", 1), waits("n2", 0), waits("n3", 0))}, checking.Invalid, "",
+		},
+		"a survivor has lost its disk": {stuckRun{answers: outage(20), more: with(erased...)}, checking.Unknown, "had lost data"},
+		"a survivor has no vote": {
+			stuckRun{answers: outage(20), more: with(note(5, history.FVoters, "n1", history.Members{Nodes: []string{"n1", "n2"}}))},
+			checking.Valid, "",
+		},
+	} {
+		t.Run(name, func(t *testing.T) { requireVerdict(t, tt.run.check(t), tt.verdict, tt.detail) })
+	}
+}
+
+func TestAFailedProbe(t *testing.T) {
+	probe := func(asked time.Duration, kinds ...string) history.Event {
+		p := history.Probe{Members: checktest.NodesUnderTest, Took: 12 * time.Second}
+		for _, f := range kinds {
+			p.Unanswered = append(p.Unanswered, history.Unanswered{Node: "n2", F: f, Calls: 11, For: asked, Err: "timeout"})
+		}
+		return note(32, history.FProbe, "", p)
+	}
+	stuck := func(kinds ...string) func(string, string, int) bool {
+		return func(node, f string, second int) bool {
+			return node != "n2" || !slices.Contains(kinds, f) || second < 20 || second > 32
+		}
+	}
+	const bound = 10 * time.Second
+	for name, tt := range map[string]struct {
+		kinds   []string
+		more    []history.Event
+		verdict checking.Verdict
+		detail  string
+	}{
+		"stuck":              {[]string{"write"}, []history.Event{probe(bound, "write")}, checking.Invalid, "n2 answered no write"},
+		"not long enough":    {[]string{"write"}, []history.Event{probe(bound-1, "write")}, checking.Unknown, "was not asked"},
+		"busy with reads":    {[]string{"write"}, []history.Event{probe(bound, "write"), waits("n2", 1)}, checking.Invalid, ""},
+		"starved":            {[]string{"read", "write"}, []history.Event{probe(bound, "read", "write"), waits("n2", 1)}, checking.Unknown, "n2 was starved"},
+		"another is starved": {[]string{"read", "write"}, []history.Event{probe(bound, "read", "write"), waits("n2", 0), waits("n1", 1)}, checking.Invalid, ""},
+		"during a fault": {
+			[]string{"write"}, append(faultFor(0, history.Impact{Disk: []string{"n2"}}), probe(bound, "write")),
+			checking.Unknown, "free of faults",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			requireVerdict(t, stuckRun{answers: stuck(tt.kinds...), more: tt.more}.check(t), tt.verdict, tt.detail)
+		})
+	}
+}
+
+func TestASilentMemberIsAlwaysNamed(t *testing.T) {
+	blocked := note(62, history.FHang, "n2", history.Hang{Stacks: []history.Stack{
+		{Count: 1612, State: "sync.Mutex.Lock", Blocked: true, Frames: []history.Frame{{Func: "main.apply", At: "store.go:7"}}},
+	}})
+	blocked.At += time.Millisecond
+	busy := note(60, history.FMachine, "", history.Machine{Others: 1})
+	silent := func(node, _ string, second int) bool { return node != "n2" || second < 5 }
+	slowToServe := func(node, f string, second int) bool { return silent(node, f, second) && second > 12 }
+
+	for name, tt := range map[string]struct {
+		run     stuckRun
+		verdict checking.Verdict
+	}{
+		"another node starves":  {stuckRun{answers: silent, more: []history.Event{busy, waits("n1", 1), waits("n2", 0.1)}}, checking.Invalid},
+		"it starves":            {stuckRun{answers: silent, more: []history.Event{busy, waits("n2", 0.9)}}, checking.Unknown},
+		"a slow start":          {stuckRun{answers: slowToServe, more: []history.Event{busy, waits("n2", 0.1)}}, checking.Invalid},
+		"a slow, starved start": {stuckRun{answers: slowToServe, more: []history.Event{busy, waits("n2", 0.9)}}, checking.Unknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tt.run.more = append(tt.run.more, blocked)
+			r := tt.run.check(t)
+			requireVerdict(t, r, tt.verdict, "n2 answers nothing")
+			if tt.verdict == checking.Unknown {
+				require.Contains(t, r.Why, "n2 has 1612 blocked in main.apply at store.go:7")
+			}
+		})
+	}
+}

@@ -1,0 +1,96 @@
+package history
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	// FProbe is a note of the Controller, during the load: the outcome of a [Probe].
+	FProbe = "probe"
+	// FCPUWait is a note of the Observer, every few seconds: a [CPUWait] of the event's node.
+	FCPUWait = "cpu-wait"
+)
+
+// Probe says whether the healthy members answered each kind of call. The calls themselves are in the history too.
+type Probe struct {
+	Members []string      `json:"members"` // the members that were asked
+	Took    time.Duration `json:"took_ns"` // how long the probe lasted
+	// Unanswered is empty unless some kind of call got no answer in the time that a cluster has to recover.
+	Unanswered []Unanswered `json:"unanswered,omitempty"`
+}
+
+// Unanswered describes the calls of one kind that a member neither served nor refused.
+type Unanswered struct {
+	// Node is empty if an answer of any member would have been enough.
+	Node  string `json:"node,omitempty"`
+	F     string `json:"f"`     // the operation
+	Calls int    `json:"calls"` // the number of calls
+	// For is the time from the start of the first call to the start of the last.
+	For time.Duration `json:"for_ns"`
+	Err string        `json:"err"` // the error of the last call
+}
+
+// CPUWait says how long the threads of a node were ready to run, but waited for a processor.
+type CPUWait struct {
+	// Over is the length of the period, which ends with the note.
+	Over time.Duration `json:"over_ns"`
+	// Share is the sum of the waits as a fraction of Over, capped at 1.
+	Share float64 `json:"share"`
+}
+
+// electionTimeouts is enough for eight rounds of an election, each of which lasts up to two timeouts.
+const electionTimeouts = 16
+
+// ServeWithin returns the time that healthy members have to answer: the recovery timeout, or enough for several
+// rounds of an election if that is longer. The timing may be nil.
+func ServeWithin(recoverTimeout time.Duration, timing *Timing) time.Duration {
+	if timing == nil {
+		return recoverTimeout
+	}
+	return max(recoverTimeout, electionTimeouts*timing.Election)
+}
+
+func (r *noteReader) probe(i int, rec *record) error {
+	p, err := Strictly[Probe](r.h.valueOf(rec).Text(), "members", "took_ns")
+	if err == nil {
+		err = p.validate(rec.at)
+	}
+	for _, node := range p.Members {
+		err = errors.Join(err, r.member(node))
+	}
+	if err != nil {
+		return fmt.Errorf("the probe: %w", err)
+	}
+	r.Probes = append(r.Probes, Said[Probe]{i, rec.at, "", p})
+	return nil
+}
+
+func (p Probe) validate(at time.Duration) error {
+	if p.Took < 0 || p.Took > at {
+		return fmt.Errorf("it cannot have taken %v", p.Took)
+	}
+	for _, u := range p.Unanswered {
+		if u.Node != "" && !slices.Contains(p.Members, u.Node) {
+			return fmt.Errorf("%s was not asked", quote(u.Node))
+		}
+		if u.Calls < 1 || u.For < 0 || u.For > p.Took {
+			return fmt.Errorf("it cannot have made %d calls in %v", u.Calls, u.For)
+		}
+	}
+	return nil
+}
+
+func (r *noteReader) cpuWait(i int, rec *record, node string) error {
+	w, err := Strictly[CPUWait](r.h.valueOf(rec).Text(), "over_ns", "share")
+	switch {
+	case err != nil:
+		return fmt.Errorf("the CPU wait of %s: %w", quote(node), err)
+	case w.Over <= 0 || w.Share < 0 || w.Share > 1:
+		return fmt.Errorf("the CPU wait of %s cannot be %v of %v", quote(node), w.Share, w.Over)
+	}
+	r.CPUWaits = append(r.CPUWaits, Said[CPUWait]{i, rec.at, node, w})
+	return nil
+}

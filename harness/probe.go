@@ -1,0 +1,49 @@
+package harness
+
+import (
+	"context"
+	"slices"
+
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/features"
+	"github.com/sunder-dev/sunder/harness/internal/lists"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
+)
+
+// majorityServes reports whether a run holds its cluster to the promise of a target.MajorityServer. The nodes of an
+// attached cluster may not be all of its members.
+func (t *Test) majorityServes() bool {
+	return features.MajorityServes(t.Target) && !t.About.Attached && !t.About.ExternalFaults
+}
+
+// probe asks healthy members for each kind of call, and records the outcome. It gives up if undisturbed turns false, or
+// one of them exits.
+//
+// If a whole cluster is stuck, the load ends, because the next election or restart would cure it before its stacks are
+// taken. A majority that is stuck may have an excuse that only the checker knows, so the run then goes on.
+func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed func() bool) {
+	t, env := p.test, &p.faults
+	members = lists.Without(members, env.Cluster.Exited()...)
+	size := len(env.Cluster.Members())
+	if !t.majorityServes() || 2*len(members) <= size {
+		return
+	}
+	noneExited := func() bool {
+		return !slices.ContainsFunc(env.Cluster.Exited(), func(node string) bool { return slices.Contains(members, node) })
+	}
+	patience := history.ServeWithin(t.RecoverTimeout, features.Timing(t.Target))
+	result, ok := p.clients.Probe(ctx, members, patience, func() bool { return noneExited() && undisturbed() })
+	if !ok {
+		return
+	}
+
+	env.Record.Note(history.FProbe, observe.Encode(result))
+	if len(result.Unanswered) == 0 {
+		return
+	}
+	env.Observer.RecordLiveHang(ctx, env.Cluster, members, t.Dir)
+	if len(members) == size {
+		p.status.stuck.Store(true)
+		env.EndLoad()
+	}
+}

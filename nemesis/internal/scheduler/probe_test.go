@@ -1,0 +1,55 @@
+package scheduler
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+)
+
+func promising(n int) fault.View {
+	v := tappedView(n)
+	v.MajorityServes = true
+	return v
+}
+
+func TestEveryScenarioEndsWithAProbeOfAll(t *testing.T) {
+	for _, c := range candidates(promising(3), false) {
+		_, probes := performProbing(t, c.scenario, 1, promising(3), true)
+		require.Equal(t, promising(3).Nodes, probes[len(probes)-1])
+		_, probes = performProbing(t, c.scenario, 1, ledByN1(3), true)
+		require.Empty(t, probes, "the target makes no promise")
+	}
+}
+
+func TestAScenarioThatIsCutShortProbesAMajority(t *testing.T) {
+	for n := minNodes; n <= 7; n++ {
+		all := slices.Concat(candidates(promising(n), false), serverCandidates(builtIn(), promising(n)))
+		sizes := map[int]int{}
+		for _, c := range append(all, candidate{scenario: splitVote}) {
+			for seed := range uint64(10) {
+				_, probes := performProbing(t, cutShort(c.scenario), seed, promising(n), seed%4 > 0)
+				sizes[len(probes[0])]++
+			}
+		}
+		for size := range n {
+			require.Equal(t, size > n/2, sizes[size] > 0, "%d of %d members", size, n)
+		}
+		require.Less(t, sizes[n], sizes[n/2+1], "a minority is seldom impossible")
+	}
+}
+
+func TestAnOverdueElectionIsNotCuredByAHeal(t *testing.T) {
+	_, probes := performProbing(t, staleLeader, 1, promising(3), false)
+	require.Equal(t, [][]string{{"n2", "n3"}, {"n1", "n2", "n3"}}, probes)
+}
+
+func TestASplitVoteLeavesABareMajority(t *testing.T) {
+	for seed := range uint64(10) {
+		_, probes := performProbing(t, splitVote, seed, promising(5), true)
+		require.Len(t, probes[0], 3)
+		require.NotContains(t, probes[0], "n1")
+	}
+}
