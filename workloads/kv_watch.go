@@ -21,6 +21,8 @@ func (d kvGenerator) watch() workload.Call {
 		w.NoPut = true
 	case 1:
 		w.NoDelete = true
+	case 2: // like a watch of keys that seldom change, it learns of new revisions only by asking
+		w = mvcc.Watch{Span: w.Span, NoPut: true, NoDelete: true, Progress: true, OnRequest: true}
 	}
 	resume, newest := d.resume(), d.newest.Load()
 	switch how := d.IntN(6); {
@@ -38,6 +40,9 @@ func (d kvGenerator) watch() workload.Call {
 	// like those of Kubernetes.
 	if d.IntN(10) == 0 {
 		return d.lasting(w, 20, 300)
+	}
+	if w.NoPut && w.NoDelete { // only a long silence shows anything
+		return d.lasting(w, 6, 20)
 	}
 	return d.lasting(w, 0.2, 20)
 }

@@ -134,16 +134,23 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 	if stopped { // the events of later revisions were not compared
 		rest.Partial = checking.StoppedAtFinding
 	}
-	if stopped || c.Live { // the remaining two are the mildest, and must not end a run that may find worse
+	if stopped || c.Live { // the remaining ones are the mildest, and must not end a run that may find worse
 		return checking.Combine(rest, found...)
 	}
-	if f := r.Silent; f != nil && finished(h) { // a killed run may not have recorded that the machine was starved
+	addSilence := func(f *replay.Finding, g replay.Guarantee, variant string) {
+		if f == nil || !finished(h) { // a killed run may not have recorded that the machine was starved
+			return
+		}
 		node, starved := f.Calls[len(f.Calls)-1].Node, checkutil.NoCPU(h)
 		if starved != "" && !checkutil.AnswerTimesOf(h, nil).KeptAnswering(node, f.Since, f.Until) {
 			rest = checking.Unknownf("%s; but %s", f.Why, starved).Because(checking.TestedTooLittle)
-		} else {
-			add(f, replay.Reliable, "silent", true)
+			return
 		}
+		add(f, g, variant, true)
+	}
+	addSilence(r.Silent, replay.Reliable, "silent")
+	if r.Silent == nil { // a watch that gets nothing at all has one cause
+		addSilence(r.Unanswered, replay.Bookmarkable, "progress-not-answered")
 	}
 	if r.Early != nil {
 		add(r.Early, replay.Bookmarkable, "progress-before-start", true)

@@ -39,6 +39,7 @@ const (
 	keyOutlivedLease    = "key-outlived-lease"
 	wrongLeaseState     = "wrong-lease-state"
 	wrongTTL            = "wrong-ttl"
+	remainingTooLong    = "remaining-ttl-too-long"
 	wrongLeaseKeys      = "wrong-lease-keys"
 	earlyExpiry         = "early-expiry"
 	earlyInHandover     = "early-expiry-in-handover"

@@ -50,6 +50,11 @@ func TestVariants(t *testing.T) {
 	timeToLive := func(granted int64, keys ...string) Call {
 		return answering(accepted(mvcc.Op{TimeToLive: lease(2)}, 0, 4*s), mvcc.Result{TTL: 1, Granted: granted, Keys: keys})
 	}
+	timeLeft := func(seconds int64) Call {
+		call := timeToLive(5, "a")
+		call.Result.TTL = seconds
+		return call
+	}
 	legal := []Call{
 		accepted(mvcc.Op{Grant: lease(1)}, 1, 0), accepted(mvcc.Op{Grant: lease(2)}, 1, 0),
 		accepted(set("a", "3", 2), 2, s/10), put("b", "2", 3, 2*s/10), put("c", "1", 4, 3*s/10), read("b", "2", 3, 4, 4*s+s/2),
@@ -107,6 +112,8 @@ func TestVariants(t *testing.T) {
 		{"a lease that was never granted", []Call{accepted(mvcc.Op{KeepAlive: lease(9)}, 0, 4*s)}, wrongLeaseState},
 		{"the time to live", []Call{timeToLive(5, "a")}, ""},
 		{"another TTL", []Call{timeToLive(6, "a")}, wrongTTL},
+		{"an extension by a new leader", []Call{timeLeft(5 + 3600)}, ""},
+		{"too much time left", []Call{timeLeft(6 + 3600)}, remainingTooLong},
 		{"a key too few", []Call{timeToLive(5)}, wrongLeaseKeys},
 		{"a key too many", []Call{timeToLive(5, "a", "b")}, wrongLeaseKeys},
 	} {
@@ -236,4 +243,10 @@ func TestAnExpiryDuringARenewal(t *testing.T) {
 		r := replay(t.Context(), calls, conditionsOf(&history.Notes{Test: &history.Test{Target: "etcd@v3.6.16"}}))
 		require.Equal(t, c.want, r.Found.Variant, "%s: %s", name, r.Found.Why)
 	}
+}
+
+func TestLongestExtensionOfALease(t *testing.T) {
+	fast := conditions{test: &history.Test{Speed: 5, Timing: &history.Timing{Election: 300 * time.Millisecond}}}
+	require.EqualValues(t, 3, fast.longestExtension(10), "the election timeout is 1.5 s on the members' clocks")
+	require.EqualValues(t, 5, fast.longestExtension(1500))
 }

@@ -77,6 +77,8 @@ type Replay struct {
 	// Silent is the first watch that never received a change, although its member had no fault and had shown the change
 	// to other clients long before. [Replay.Watches] sets it.
 	Silent *Finding
+	// Unanswered is the first watch whose requests for progress got no answer for long. [Replay.Watches] sets it.
+	Unanswered *Finding
 
 	// KeysOnly is the first keys-only range whose answer lacks the lease of a key (etcd-io/etcd#22209). The replay
 	// continues after it.

@@ -2,15 +2,17 @@ package replay
 
 import (
 	"fmt"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// checkTimesToLive looks for an answer with a TTL that no grant gave the lease, or with the wrong keys. Whether the
-// lease exists is left to [past.checkLeases].
+// checkTimesToLive looks for an answer with a TTL that no grant gave the lease, with more time left than that, or with
+// the wrong keys. Whether the lease exists is left to [past.checkLeases].
 func (s *past) checkTimesToLive() (found findings) {
 	grants := map[int64][]*Call{}
 	for i, c := range s.calls {
@@ -29,6 +31,11 @@ func (s *past) checkTimesToLive() (found findings) {
 			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: []Call{c}, Why: fmt.Sprintf(
 				"%s and reported a granted TTL of %d s, which matches no grant", answered(c), c.Result.Granted)})
 		}
+		if most := c.Result.Granted + s.longestExtension(len(grants)); c.Result.TTL > most &&
+			!s.excuses.Excuses(c.Index, c.Node, 0, c.End, excuse.ClockFault) {
+			found = found.with(&Finding{Variant: remainingTooLong, Passed: true, Calls: []Call{c}, Why: fmt.Sprintf(
+				"%s and reported %d s left of a granted TTL of %d s", answered(c), c.Result.TTL, c.Result.Granted)})
+		}
 		if !asked.Keys || s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover) {
 			continue
 		}
@@ -37,6 +44,18 @@ func (s *past) checkTimesToLive() (found findings) {
 		}
 	}
 	return found
+}
+
+// longestExtension returns by how many seconds, on the members' clocks, a new leader may extend one of some leases. It
+// adds an election timeout, and spreads them out so that at most 750 expire in a second (etcd's lessor.Promote).
+func (c conditions) longestExtension(leases int) int64 {
+	const unknown, expiriesPerSecond = 3600, 750
+	t := c.test
+	if t == nil || t.Timing == nil || t.Attached { // an attached cluster has other leases too
+		return unknown
+	}
+	election := t.Timing.Election * time.Duration(max(1, t.Speed))
+	return int64(math.Ceil(election.Seconds())) + int64(1+leases/expiriesPerSecond)
 }
 
 // wrongKeys describes an error in the list of a lease's keys, or returns "". It is lenient because etcd does not read

@@ -50,6 +50,9 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 		if r.Silent == nil {
 			r.Silent = w.silent()
 		}
+		if r.Unanswered == nil {
+			r.Unanswered = w.unanswered()
+		}
 		events += w.compared
 	}
 	slices.SortStableFunc(breaks, func(a, b *Finding) int {

@@ -286,6 +286,47 @@ func TestSilentWatch(t *testing.T) {
 	}
 }
 
+func TestRequestsForProgress(t *testing.T) {
+	const s = time.Second
+	calls := []Call{put("a", "1", 2, s), put("a", "2", 3, 10*s)}
+	progress := func(at ...time.Duration) (batches []mvcc.Batch) {
+		for _, after := range at {
+			batches = append(batches, mvcc.Batch{Revision: 2, After: after})
+		}
+		return batches
+	}
+	down := []history.Fault{{Began: 3 * s, Healed: 4 * s, Took: history.Impact{Down: []string{"n1"}}}}
+	for name, c := range map[string]struct {
+		asked  mvcc.Watch
+		sent   mvcc.Watched
+		faults []history.Fault
+		since  time.Duration // 0 if the watch is correct
+	}{
+		"never answered":       {asked: mvcc.Watch{Progress: true}, since: s + time.Millisecond},
+		"answered":             {asked: mvcc.Watch{Progress: true}, sent: mvcc.Watched{Batches: progress(4*s, 8*s)}},
+		"a gap":                {asked: mvcc.Watch{Progress: true}, sent: mvcc.Watched{Batches: progress(2*s, 7*s, 11*s)}, since: 2 * s},
+		"never asked":          {asked: mvcc.Watch{Periodic: true}},
+		"a future revision":    {asked: mvcc.Watch{Progress: true, From: 3}},
+		"beside another watch": {asked: mvcc.Watch{Progress: true, Beside: 1}},
+		"a slow client":        {asked: mvcc.Watch{Progress: true, Slow: true}},
+		"a broken connection":  {asked: mvcc.Watch{Progress: true}, sent: mvcc.Watched{End: "EOF"}},
+		"a fault":              {asked: mvcc.Watch{Progress: true}, faults: down},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c.asked.Key = "b"
+			c.sent.Created = 1
+			watch := Call{Node: "n1", End: 12 * s, Kind: history.OK, Op: mvcc.Op{Watch: &c.asked}, Result: mvcc.Result{Watched: &c.sent}}
+			r := replay(t.Context(), append(slices.Clone(calls), watch), conditions{faults: c.faults})
+			found, _, _ := r.Watches()
+			require.Nil(t, found)
+			require.Equal(t, c.since > 0, r.Unanswered != nil)
+			if c.since > 0 {
+				require.Equal(t, c.since, r.Unanswered.Since)
+			}
+		})
+	}
+}
+
 // A correct watch is never reported, however many writes are indeterminate: a known write may have been applied to a
 // different state than the one that the replay considers most likely.
 func TestCorrectWatchesWithIndeterminateWrites(t *testing.T) {

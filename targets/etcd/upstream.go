@@ -51,6 +51,14 @@ var upstreamBugs = []target.UpstreamBug{
 		Signatures: []string{"watch/broken-watch/events-lost-to-compaction"},
 	},
 	{
+		Ref: "etcd#17557", About: "a watch without events gets no answer to its requests for progress", Narrow: true,
+		Fixed: []string{"v3.4.31", "v3.5.13"}, Signatures: []string{"watch/broken-watch/progress-not-answered"},
+	},
+	{
+		Ref: "etcd#17642", About: "a lease has centuries left during a change of leader", Narrow: true,
+		Fixed: []string{"v3.4.32", "v3.5.14"}, Signatures: []string{"kv/wrong-answer/remaining-ttl-too-long"},
+	},
+	{
 		Ref: "etcd#18089", About: "watches miss a delete at the compacted revision", Fixed: []string{"v3.4.34", "v3.5.16"},
 		Signatures: []string{"watch/broken-watch/delete-lost-to-compaction", "watch/broken-watch/delete-lost-at-start"},
 	},

@@ -38,8 +38,8 @@ func (s *watchStream) Send(r *etcdserverpb.WatchRequest) error {
 func createRequest(w mvcc.Watch) *etcdserverpb.WatchRequest {
 	key, end := bounds(w.Span)
 	r := &etcdserverpb.WatchCreateRequest{
-		Key: key, RangeEnd: end, StartRevision: w.From, PrevKv: w.Prev, ProgressNotify: w.Progress || w.Periodic,
-		Fragment: w.Fragment, WatchId: w.ID,
+		Key: key, RangeEnd: end, StartRevision: w.From, PrevKv: w.Prev, Fragment: w.Fragment, WatchId: w.ID,
+		ProgressNotify: w.Progress && !w.OnRequest || w.Periodic,
 	}
 	if w.NoPut {
 		r.Filters = append(r.Filters, etcdserverpb.WatchCreateRequest_NOPUT)

@@ -214,9 +214,9 @@ var (
 		Name: "clock-fault", windows: clockFaults,
 		Checkers: []string{"kv"},
 		Event:    "a clock fault",
-		Anomaly:  "a lease expires early",
+		Anomaly:  "a lease expires early, or has too much time left",
 		Node:     "any",
-		Period:   "if its TTL overlaps the fault, from the fault's start",
+		Period:   "from the fault's start; for an expiry, only if its TTL overlaps the fault",
 		Why:      "The leader's clock times a lease.",
 	})
 )

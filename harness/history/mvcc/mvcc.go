@@ -174,6 +174,8 @@ type Watch struct {
 	// Periodic asks only for the progress notifications that the store sends at its own interval. With Progress, the
 	// client also requests them.
 	Periodic bool `json:"periodic,omitempty"`
+	// OnRequest, with Progress, leaves out the periodic notifications, which would hide a request that gets no answer.
+	OnRequest bool `json:"on_request,omitempty"`
 	// ID identifies the watch on its connection; 0 lets the store choose. The first other watch on that connection
 	// requests the same ID, which the store must refuse.
 	ID int64 `json:"id,omitempty"`

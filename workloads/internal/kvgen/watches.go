@@ -29,5 +29,6 @@ func (s *Source) WatchOf(span mvcc.Span) mvcc.Watch {
 	return mvcc.Watch{
 		Span: span, Prev: s.IntN(2) == 0, Progress: progress < 2, Periodic: progress == 2, Fragment: s.IntN(4) == 0,
 		ID: oneOf[int64](s, 0, 0, 0, 1, 2, math.MaxInt64), Beside: max(0, s.IntN(8)-4), Slow: s.IntN(8) == 0,
+		OnRequest: progress == 0,
 	}
 }
