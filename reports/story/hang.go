@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/hang"
 )
 
-// addHang adds to the headline where nodes were blocked at the end or, if none was, what they logged most often.
+// addHang adds to the headline where nodes were blocked or, if none was, what they logged most often.
 func (s *Story) addHang(notes *history.Notes) {
 	const mostPlaces, mostText, leastRepeats = 2, 200, 3
 	var places []string
@@ -20,7 +20,7 @@ func (s *Story) addHang(notes *history.Notes) {
 		}
 	}
 	if places != nil {
-		s.Headline += fmt.Sprintf(" Blocked at the end: %s.", strings.Join(places, "; "))
+		s.Headline += fmt.Sprintf(" Blocked %s: %s.", hangTime(notes), strings.Join(places, "; "))
 		return
 	}
 	var most history.RepeatedLine
@@ -34,4 +34,13 @@ func (s *Story) addHang(notes *history.Notes) {
 		s.Headline += fmt.Sprintf(" After the last acknowledged write, %s logged %d lines like \"%s\".",
 			quoted(by), most.Count, foreign.Printable(most.Line, mostText))
 	}
+}
+
+// hangTime says when the stacks were taken: after a failed probe, or at the end of the run.
+func hangTime(notes *history.Notes) string {
+	at := notes.Hangs[0].At
+	if recovering, ok := notes.Phase(history.PhaseRecover); ok && at < recovering.From {
+		return "at " + prose.Seconds(at)
+	}
+	return "at the end"
 }

@@ -26,3 +26,21 @@ func TestPromises(t *testing.T) {
 		require.Equal(t, c.want, target.Promise())
 	}
 }
+
+func TestWhoPromisesThatAMajorityServes(t *testing.T) {
+	for name, tt := range map[string]struct {
+		description     Description
+		serves, refused bool
+	}{
+		"by default":              {Description{}, false, false},
+		"declared":                {Description{Majority: new(true)}, true, false},
+		"Raft":                    {Description{Raft: &Raft{AllVote: true}}, true, false},
+		"Raft with other members": {Description{Raft: &Raft{}}, false, false},
+		"opted out":               {Description{Raft: &Raft{AllVote: true}, Majority: new(false)}, false, false},
+		"shards":                  {Description{Majority: new(true), Serves: servesByKey}, true, true},
+	} {
+		require.Equal(t, tt.serves, (&Target{description: tt.description}).MajorityServes(), name)
+		_, err := tt.description.checkMajority()
+		require.Equal(t, tt.refused, err != nil, name)
+	}
+}

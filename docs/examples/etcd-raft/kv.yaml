@@ -31,3 +31,4 @@ status:
   leader: leader
   exact: true
 claim: 'became leader at term (\d+)'
+majority: true
