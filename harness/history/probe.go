@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-const (
-	// FProbe is a note of the Controller, during the load: the outcome of a [Probe].
-	FProbe = "probe"
-	// FCPUWait is a note of the Observer, every few seconds: a [CPUWait] of the event's node.
-	FCPUWait = "cpu-wait"
-)
+// FProbe is a note of the Controller, during the load: the outcome of a [Probe].
+const FProbe = "probe"
+
+// FCPUWait is a note of the Observer, every few seconds: a [CPUWait] of the event's node.
+const FCPUWait = "cpu-wait"
 
 // Probe says whether the healthy members answered each kind of call. The calls themselves are in the history too.
 type Probe struct {
