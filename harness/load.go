@@ -33,6 +33,7 @@ type loadPhase struct {
 	status    *runStatus
 	clients   *clients.Pool
 	faults    streams.Env
+	functions map[string][]string   // see [fault.View].Functions
 	avoid     []string              // see [fault.View].Avoid
 	failovers []history.FailureKind // see [fault.View].Failovers
 	// tolerant says that some known bug does not make the run invalid.
@@ -83,6 +84,7 @@ func (p *loadPhase) completeView(v *fault.View) {
 	if trimmed, ok := t.Target.(target.LogCompactor); ok {
 		v.LogKept = trimmed.LogKept()
 	}
+	v.Functions = p.functions
 	if h, ok := findWorkload[workload.LeaseReporter](t); ok {
 		v.Lease = h.Lease()
 	}

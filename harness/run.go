@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 	"github.com/sunder-dev/sunder/harness/internal/streams"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
@@ -282,6 +283,9 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 		Comparer: r.comparer, Guard: r.guard, EndLoad: endLoad, Seed: r.test.Seed, Rush: r.clients.RushTo,
 		Upgrading: r.test.Upgrades(), Slow: r.test.About.Attached || r.test.Upgrades() || r.test.demands(capability.NodeStop),
 	}}
+	if locator, ok := r.test.Target.(target.OperationLocator); ok {
+		phase.functions = locator.OperationFunctions()
+	}
 	phase.avoid = avoidedTriggers(r.known)
 	for _, planned := range r.test.plannedFailovers() {
 		if planned.Obstacle == "" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,7 +26,7 @@ import (
 // checked before may be false when they resume, such as that their node leads. Unlike a stall at a failpoint, it lasts
 // until it is healed, so other faults can take place meanwhile.
 func newFreeze(tried Tried) Family {
-	chooser := &pointChooser{tried: tried.clone()}
+	chooser := newPointChooser(tried)
 	return newFamily(Family{
 		About: "hold a few goroutines of a server between a wake-up and their next step, until the heal",
 		Aims:  anyNodes,
@@ -40,9 +41,14 @@ func newFreeze(tried Tried) Family {
 				return history.Impact{}, fmt.Errorf(`"goroutines" must be from 1 to %d, got %d`, maxFrozen, s.Goroutines)
 			case s.During != "" && (s.Goroutines > 1 || len(nodes) > 1):
 				return history.Impact{}, errors.New(`with "during", the action holds one goroutine of one node`)
+			case s.Fail && s.During == "":
+				return history.Impact{}, errors.New(`"fail" needs "during"`)
 			case s.Delay < 0 || s.Delay > fault.Duration(scheduler.LongestDelay):
 				return history.Impact{}, fmt.Errorf(`"delay" must be from 0s to %v, got %v`,
 					scheduler.LongestDelay, time.Duration(s.Delay))
+			}
+			if s.Fail { // these are storage errors
+				return history.Impact{Frozen: nodes, Disk: nodes, Erring: nodes}, nil
 			}
 			return history.Impact{Frozen: nodes}, nil
 		}, func(ctx context.Context, in *fault.Injection, nodes []string, s freezeSettings) error {
@@ -70,16 +76,31 @@ type freezeSettings struct {
 	Goroutines int    `json:"goroutines"`
 	Draw       uint64 `json:"draw,omitempty"`
 	// During names an operation that other faults are about to cause, and Then those that they will cause while the
-	// goroutine is held. With During, the goroutine is caught in code that the load seldom passes.
+	// goroutine is held.
 	During string   `json:"during,omitempty"`
 	Then   []string `json:"then,omitempty"`
+	// Inside describes the functions of that operation, as in [failpoint.Trap]. Without it, the goroutine is caught in
+	// code that the load seldom passes.
+	Inside string `json:"inside,omitempty"`
 	// Delay is how long the operation may take to begin.
 	Delay fault.Duration `json:"delay,omitempty"`
 	// Outside names a package in which no goroutine is caught.
 	Outside string `json:"outside,omitempty"`
+	// Fail makes the code return an error when the goroutine resumes. It needs During.
+	Fail bool `json:"fail,omitempty"`
 	// Caught has, by node, the failpoints at which a recorded run held goroutines. A replay prefers those.
 	Caught map[string][]string `json:"caught,omitempty"`
 	Prefer preferred           `json:"prefer,omitempty"`
+}
+
+// getsError reports whether the goroutine meets an error when it resumes.
+func (s freezeSettings) getsError() bool {
+	return s.Fail || slices.Contains(s.Then, scheduler.ErrorName)
+}
+
+// names reports whether Inside has the name of a failpoint as one of its words.
+func (s freezeSettings) names(point string) bool {
+	return slices.Contains(strings.Split(s.Inside, "|"), strings.ToLower(point))
 }
 
 func freezeNodes(ctx context.Context, in *fault.Injection, nodes []string, s freezeSettings) error {

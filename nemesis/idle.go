@@ -18,17 +18,29 @@ var idle = newFamily(Family{
 		About:       "keep clients from beginning calls",
 		Maintenance: true,
 		Takes: func(d fault.Action) (history.Impact, error) {
-			_, err := fault.Settings[noSettings](d)
+			_, err := fault.Settings[idleSettings](d)
 			if err == nil && len(d.Nodes)+len(d.Links) > 0 {
 				err = errors.New("the action takes no nodes and no links")
 			}
 			return history.Impact{Idle: true}, err
 		},
-		Do: func(ctx context.Context, in *fault.Injection, _ fault.Action) error {
-			in.PauseClients(ctx)
-			return nil
+		Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
+			s, err := fault.Settings[idleSettings](d)
+			switch {
+			case err != nil:
+			case s.Except != "":
+				in.RestrictClients(s.Except)
+			default:
+				in.PauseClients(ctx)
+			}
+			return err
 		},
 	}},
 }, func(*rand.Rand, fault.View, string, string) *fault.Fault {
 	return &fault.Fault{Family: "idle", Deeds: []fault.Action{{Kind: "pause-clients"}}}
 })
+
+type idleSettings struct {
+	// Except names an operation that the clients go on calling, such as "delete".
+	Except string `json:"except,omitempty"`
+}

@@ -85,6 +85,7 @@ func Default() Families {
 		"reset":           reset,
 		"freeze":          newFreeze(nil),
 		"large-entry":     largeEntry,
+		"large-state":     largeState,
 		"kill":            kill,
 		"restart":         restart,
 		"pause":           pause,

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
@@ -26,7 +28,11 @@ var (
 )
 
 // These limit one request to a member.
-const operationTimeout, quorumTimeout = 5 * time.Second, 2 * time.Second
+const (
+	operationTimeout = 5 * time.Second
+	quorumTimeout    = 2 * time.Second
+	statusTimeout    = 500 * time.Millisecond
+)
 
 // operation returns the family that requests a maintenance operation.
 func operation(name, about string, call capability.Name) Family {
@@ -38,10 +44,13 @@ func operation(name, about string, call capability.Name) Family {
 		About: about, Aims: selectors, Rare: true,
 		Deeds: fault.ActionKinds{name: nodeAction(fault.ActionKind{
 			About: about, Asks: []capability.Name{call}, Operation: true,
-		}, func([]string, noSettings) (history.Impact, error) {
+		}, func(_ []string, s operationSettings) (history.Impact, error) {
+			if s.To != "" && !transfer {
+				return history.Impact{}, errors.New(`only a transfer has a receiver, "to"`)
+			}
 			return history.Impact{Past: call == capability.Compact, Transfer: transfer}, nil
-		}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {
-			return operate(ctx, in, call, nodes)
+		}, func(ctx context.Context, in *fault.Injection, nodes []string, s operationSettings) error {
+			return operate(ctx, in, call, nodes, s.To)
 		})},
 	}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 		if transfer && len(v.Nodes) < 2 {
@@ -55,25 +64,45 @@ func operation(name, about string, call capability.Name) Family {
 	})
 }
 
-// operate sends the request to each node in turn. The fault counts only if at least one node confirms it. An
-// unconfirmed request is harmless even if it took effect.
-func operate(ctx context.Context, in *fault.Injection, call capability.Name, nodes []string) error {
+type operationSettings struct {
+	// To names the receiver of a transfer. Without it, or if the target cannot name one, the target chooses.
+	To string `json:"to,omitempty"`
+}
+
+// operate sends the request to each node in turn. The fault counts only if at least one node has tried the operation,
+// with or without success. An unconfirmed request is harmless even if it took effect.
+func operate(ctx context.Context, in *fault.Injection, call capability.Name, nodes []string, to string) error {
 	system, ok := in.Target().(target.Operator)
 	if !ok {
 		return fmt.Errorf("the target has no maintenance operations: %w", capability.ErrUnsupported)
+	}
+	request := func(ctx context.Context, n node.Node) error { return system.Operate(ctx, n, call) }
+	if mover, ok := system.(target.LeaderMover); ok && to != "" {
+		if !slices.Contains(in.Members(), to) {
+			err := fmt.Errorf("the receiver %q is not a member", to)
+			in.DidNot("refused", err.Error())
+			return err
+		}
+		request = func(ctx context.Context, n node.Node) error { return mover.MoveLeaderTo(ctx, n, in.Member(to)) }
 	}
 	timeout := operationTimeout
 	if call == capability.LargeEntry || call == capability.MoveLeader { // they are quick, or hang for lack of a quorum
 		timeout = quorumTimeout
 	}
+	if to != "" { // the receiver may be unable to take over
+		timeout = quorumTimeout / 2
+	}
+
 	outcomes, acted := make(map[string]string), false
 	for _, n := range nodes {
 		asking, cancel := context.WithTimeout(ctx, timeout)
-		switch err := system.Operate(asking, in.Node(n), call); {
+		switch err := request(asking, in.Node(n)); {
 		case err == nil:
 			outcomes[n], acted = "done", true
 		case errors.Is(err, target.ErrNotApplied):
 			outcomes[n] = "refused: " + err.Error()
+		case answers(ctx, in, n):
+			outcomes[n], acted = "began and failed: "+err.Error(), true
 		default:
 			outcomes[n] = "in doubt: " + err.Error()
 		}
@@ -85,4 +114,16 @@ func operate(ctx context.Context, in *fault.Injection, call capability.Name, nod
 	}
 	in.Saw("outcome", outcomes)
 	return nil
+}
+
+// answers reports whether a member runs and can be reached. A request that it has not refused has then begun there.
+func answers(ctx context.Context, in *fault.Injection, name string) bool {
+	reporter, ok := in.Target().(target.StatusReporter)
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	_, err := reporter.Status(ctx, in.Node(name))
+	return err == nil
 }

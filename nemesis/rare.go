@@ -2,153 +2,170 @@ package nemesis
 
 import (
 	"cmp"
-	"context"
-	"errors"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/failpoint"
-	"github.com/sunder-dev/sunder/harness/fault"
-	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/harness/wait"
-	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 )
 
-// operationWait is how long an operation has to reach an armed failpoint, beyond the time that it needs to begin.
-const operationWait = time.Second
-
-// A pointChooser chooses where to hold operations. It counts the catches of its run, on top of those of earlier runs.
+// A pointChooser chooses where to hold operations. It adds what its run tries and learns to that of earlier runs.
 type pointChooser struct {
 	mu    sync.Mutex
 	tried Tried
+	// unrecorded has, by operation, the failpoints that the run has learned and that its history does not have yet.
+	unrecorded map[string][]string
 }
 
-// holdInOperation holds a goroutine of a node in the operation that other faults cause while the trap is set.
-func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection, name string, s freezeSettings) error {
-	n, ok := in.Node(name).(node.FailpointSetter)
-	if !ok {
-		return unsupported("stop nodes at failpoints")
-	}
-	holding, release := context.WithCancel(context.WithoutCancel(ctx)) // a trap lasts as long as its context
-	in.OnHeal(func(context.Context) error {
-		release()
-		return nil
-	})
-	ctx, cancel := context.WithTimeout(ctx, operationWait+time.Duration(s.Delay))
-	defer cancel()
-	defer context.AfterFunc(ctx, release)()
-	point, all, err := c.catch(ctx, holding, n, s, append(s.Caught[name], "")[0])
-	c.mu.Lock()
-	c.tried.add(s, point)
-	c.mu.Unlock()
-	if err != nil {
-		release()
-		in.DidNot("did_not_stand", err.Error())
-		return err
-	}
-	timer := time.AfterFunc(scheduler.LongestHold, release)
-	context.AfterFunc(holding, func() { timer.Stop() })
-	var sources pointSources
-	sources.learn(name, all)
-	recordHeld(in, map[string][]string{name: {point}}, &sources)
-	return nil
+func newPointChooser(tried Tried) *pointChooser {
+	return &pointChooser{tried: tried.clone(), unrecorded: map[string][]string{}}
 }
 
-// catch sets the trap, at the pinned failpoint if there is one. It returns where it has caught a goroutine, and all
-// failpoints of the node.
-func (c *pointChooser) catch(
-	ctx, holding context.Context, n node.FailpointSetter, s freezeSettings, pinned string,
-) (caught string, points []failpoint.Point, err error) {
-	const retryInterval = 2 * time.Millisecond // a process that is starting passes its first failpoints soon
-	points, err = n.Failpoints(ctx)
-	for err != nil && !errors.Is(err, capability.ErrUnsupported) && wait.Sleep(ctx, retryInterval) {
-		points, err = n.Failpoints(ctx)
-	}
-	if err != nil {
-		return "", nil, err
-	}
-	names := []string{pinned}
-	if pinned == "" {
-		names = c.choose(rand.New(rand.NewPCG(s.Draw, 0)), points, s)
-	}
-	trap := failpoint.Trap{After: map[string]time.Duration{}, Hold: true}
-	for _, name := range names {
-		trap.After[name] = 0
-	}
-	awaitHit, err := n.SetTrap(holding, trap)
-	if err != nil {
-		return "", nil, err
-	}
-	caught, err = awaitHit()
-	return caught, points, err
+// A placedTrap is a trap for an operation.
+type placedTrap struct {
+	failpoint.Trap
+	// wanted are the failpoints that it is meant to catch at. It is empty if any will do.
+	wanted []string
 }
 
-// choose returns the failpoints to arm. Nothing says in advance which ones an operation passes, so it explores: it arms
-// rare ones at which this operation was never caught. That works less and less often, and it then also arms the known
-// ones that have met the next operation least often.
-func (c *pointChooser) choose(r *rand.Rand, points []failpoint.Point, s freezeSettings) (armed []string) {
+// forever exceeds the life of any trap.
+const forever = time.Hour
+
+// choose returns the trap for an operation in a process that has these failpoints. The operation has patience to
+// reach it.
+func (c *pointChooser) choose(points []failpoint.Point, s freezeSettings, patience time.Duration) placedTrap {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	r := rand.New(rand.NewPCG(s.Draw, 0))
+	points = slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
+		return s.Fail && !p.CanFail || s.Outside != "" && strings.HasPrefix(p.Name, s.Outside+".")
+	})
+	if s.Inside == "" {
+		return trapAt(s, guess(r, points, s))
+	}
+
+	wanted := c.leastTried(r, points, s)
+	t := trapAt(s, wanted)
+	if t.Inside == "" {
+		return t
+	}
+	// An operation that recurs, or begins late, is caught elsewhere if it does not pass the wanted failpoints.
+	// A trap that explores arms new failpoints first, and most of all those that seldom run, as the operation's own do.
+	seldom, passed := rare(points), c.tried[scheduler.Base(s.During)]
+	for _, p := range points {
+		switch {
+		case len(wanted) == 0 && passed[p.Name] == nil && (slices.Contains(seldom, p) || r.IntN(2) == 0):
+			t.After[p.Name] = 0
+		case !slices.Contains(wanted, p.Name):
+			t.After[p.Name] = patience * 2 / 3
+		}
+	}
+	// A trace slows the server down, but an operation does not take the same path each time.
+	const wellKnown, traceOneIn = 8, 3
+	if len(wanted) == 0 || len(passed) < wellKnown || r.IntN(traceOneIn) == 0 {
+		t.Trace = patience + scheduler.LongestHold
+	}
+	return t
+}
+
+// trapAt returns a trap that catches a goroutine at some failpoints, if it is inside the operation. A failpoint that
+// the target names as a part of the operation needs no look at the stack.
+func trapAt(s freezeSettings, names []string) placedTrap {
+	t := placedTrap{Trap: failpoint.Trap{After: map[string]time.Duration{}, Hold: true, Fail: s.Fail}, wanted: names}
+	for _, name := range names {
+		t.After[name] = 0
+	}
+	if s.Inside != "" && (len(names) == 0 || !s.names(names[0])) {
+		t.Inside = s.Inside
+		t.InsideFor = forever
+	}
+	return t
+}
+
+// leastTried returns a few of the failpoints that an operation is known to pass: those that have met the next operation
+// least often. While few are known, it often returns none, so that the trap explores.
+func (c *pointChooser) leastTried(r *rand.Rand, points []failpoint.Point, s freezeSettings) (names []string) {
+	passed := c.tried[scheduler.Base(s.During)]
+	known := slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
+		return passed[p.Name] == nil && !s.names(p.Name)
+	})
+	if r.IntN(1+len(known)) == 0 || len(passed) == 0 && r.IntN(2) == 0 {
+		return nil
+	}
+	if changed := among(known, s.Prefer.sample(r)); len(changed) > 0 {
+		known = changed
+	}
+
+	seldom := rare(points)
+	effort := map[string]float64{}
+	for _, p := range known {
+		// Code that only this operation runs says more about it than a lock that every call takes.
+		weight := 1.0
+		if slices.Contains(seldom, p) {
+			weight = 3
+		}
+		if byAuthors(p) {
+			weight *= 2
+		}
+		effort[p.Name] = (c.tried.effort(s, p.Name) + r.ExpFloat64()) / weight
+	}
+	names = slices.Sorted(maps.Keys(effort))
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(effort[a], effort[b]) })
+
+	// An operation does not pass all of its failpoints each time. But the earlier of two masks the later one.
+	hedge := 1 + r.IntN(2)
+	names = names[:min(len(names), hedge)]
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return s.names(name) != s.names(names[0]) })
+}
+
+// guess returns failpoints for an operation whose functions are unknown: some that the process seldom passes.
+func guess(r *rand.Rand, points []failpoint.Point, s freezeSettings) (names []string) {
 	if s.During != scheduler.Load {
 		points = rare(points)
 	}
-	if s.Outside != "" {
-		points = slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
-			return strings.HasPrefix(p.Name, s.Outside+".")
-		})
+	oneIn := 1 << r.IntN(4) // the first armed failpoint of a procedure masks all later ones
+	if changed := among(points, s.Prefer.sample(r)); len(changed) > 0 {
+		points = changed
+		oneIn = 1
 	}
-	wanted := s.Prefer.sample(r)
 	for _, p := range points {
-		if slices.Contains(wanted, p.Name) {
-			armed = append(armed, p.Name)
+		if r.IntN(oneIn) == 0 {
+			names = append(names, p.Name)
 		}
 	}
-	if len(armed) > 0 {
-		return armed
-	}
-	counts := c.tried[s.During]
-	var known []string
-	// The first armed failpoint of a procedure masks all later ones, so some attempts arm only a few.
-	oneIn := 1 << r.IntN(4)
-	for _, p := range points {
-		switch {
-		case counts[p.Name] != nil:
-			known = append(known, p.Name)
-		case r.IntN(oneIn*(1+4*c.caughtIn(p.Name))) == 0 || byAuthors(p) && r.IntN(2) == 0:
-			armed = append(armed, p.Name)
-		}
-	}
-	const missWeight, hedge = 3, 3
-	if r.IntN(1+len(known)+missWeight*sum(counts[""])) <= len(known) {
-		return armed
-	}
-	known = random.Shuffled(r, known)
-	then := append(s.Then, "")[max(0, len(s.Then)-1)]
-	slices.SortStableFunc(known, func(a, b string) int { return cmp.Compare(counts[a][then], counts[b][then]) })
-	return append(armed, known[:min(len(known), hedge)]...) // an operation does not pass all of them each time
+	return names
 }
 
-// caughtIn counts the operations in which a failpoint has caught a goroutine. One that has done so elsewhere is
-// probably in code that runs now and then anyway, such as a timer's.
-func (c *pointChooser) caughtIn(point string) (operations int) {
-	for _, counts := range c.tried {
-		if counts[point] != nil {
-			operations++
-		}
-	}
-	return operations
+// among returns the failpoints that have one of some names.
+func among(points []failpoint.Point, names []string) []failpoint.Point {
+	return slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool { return !slices.Contains(names, p.Name) })
 }
 
-func sum(counts map[string]int) (all int) {
-	for _, n := range counts {
-		all += n
+// learn notes the failpoints that a trace has seen an operation pass.
+func (c *pointChooser) learn(s freezeSettings, points []failpoint.Point) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	operation := scheduler.Base(s.During)
+	for _, p := range points {
+		if p.Traced == s.Inside && c.tried[operation][p.Name] == nil {
+			c.tried.counts(operation, p.Name)
+			c.unrecorded[operation] = append(c.unrecorded[operation], p.Name)
+		}
 	}
-	return all
+}
+
+// count counts an attempt, and returns what the run has learned since the last one.
+func (c *pointChooser) count(s freezeSettings, caught string, missed []string) (learned map[string][]string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.tried.addInside(s, caught, missed)
+	learned = c.unrecorded
+	c.unrecorded = map[string][]string{}
+	return learned
 }
 
 // rare returns the failpoints that a process has passed at most a few times, or that it passes seldom.

@@ -3,7 +3,6 @@ package nemesis
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -32,33 +31,81 @@ func TestRare(t *testing.T) {
 	}
 }
 
-// An operation passes 20 of 500 rare failpoints, in a fixed order, so the first armed one masks the others.
+// armedAtOnce returns the failpoints at which a trap catches from the start.
+func armedAtOnce(trap placedTrap) (names []string) {
+	for name, after := range trap.After {
+		if after == 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// An operation passes 20 of 500 failpoints, in a fixed order, so the first armed one masks the others.
 func TestHoldsWalkThroughAnOperation(t *testing.T) {
-	points := []failpoint.Point{{Name: "store.busy.1", Rate: 900}}
+	const inside = "defrag"
+	var points []failpoint.Point
 	for i := range 500 {
 		points = append(points, failpoint.Point{Name: fmt.Sprint("store.rare.", i)})
 	}
-	passed, seconds := points[:21], []string{"crash", "election", "compact"}
-	for seed := range uint64(10) {
-		c, misses := &pointChooser{tried: Tried{}}, 0
-		for i := range uint64(150) {
-			s := freezeSettings{During: "defragment", Then: []string{seconds[i%3]}}
-			armed, caught := c.choose(rand.New(rand.NewPCG(seed, i)), points, s), ""
-			if at := slices.IndexFunc(passed, func(p failpoint.Point) bool { return slices.Contains(armed, p.Name) }); at >= 0 {
-				caught = passed[at].Name
-			} else {
-				misses++
-			}
-			c.tried.add(s, caught)
-		}
-		require.NotContains(t, c.tried["defragment"], "store.busy.1")
-		met := 0
-		for _, p := range passed {
-			met += len(c.tried["defragment"][p.Name])
-		}
-		require.GreaterOrEqual(t, met, 54, "of 60 overlaps")
-		require.Less(t, misses, 50)
+	traced := slices.Clone(points[:20])
+	for i := range traced {
+		traced[i].Traced = inside
 	}
+	c, misses := newPointChooser(nil), 0
+	for i := range uint64(100) {
+		s := freezeSettings{During: "defragment", Inside: inside, Then: []string{"crash"}, Draw: i}
+		trap := c.choose(points, s, time.Second)
+		require.Equal(t, inside, trap.Inside)
+		require.Equal(t, forever, trap.InsideFor)
+		armed, caught := armedAtOnce(trap), ""
+		if at := slices.IndexFunc(traced, func(p failpoint.Point) bool { return slices.Contains(armed, p.Name) }); at >= 0 {
+			caught = traced[at].Name
+		} else {
+			misses++
+		}
+		c.count(s, caught, nil)
+		if trap.Trace > 0 {
+			c.learn(s, traced)
+		}
+	}
+	for _, p := range traced {
+		require.Positive(t, c.tried["defragment"][p.Name]["crash"], p.Name)
+	}
+	require.Less(t, misses, 12)
+}
+
+func TestAFailpointThatIsNoLongerPassedIsTriedLess(t *testing.T) {
+	points := []failpoint.Point{{Name: "s.a"}, {Name: "s.b"}, {Name: "s.c"}}
+	c := newPointChooser(Tried{"compact": {"s.a": {"": 20}, "s.b": {"*": 1}, "s.c": {}}})
+	for seed := range uint64(30) {
+		trap := c.choose(points, freezeSettings{During: "compact", Inside: "compact", Draw: seed}, time.Second)
+		require.NotContains(t, trap.wanted, "s.a")
+	}
+}
+
+func TestErrorsGoWhereTheyAreNotFatal(t *testing.T) {
+	points := []failpoint.Point{{Name: "a", CanFail: true}, {Name: "b", CanFail: true}, {Name: "c", CanFail: true}, {Name: "d"}}
+	c := newPointChooser(Tried{"compact": {"a": {"*": 2, "!": 2}, "b": {"*": 3}, "c": {"*": 3}, "d": {}}})
+	for seed := range uint64(30) {
+		trap := c.choose(points, freezeSettings{During: "compact", Inside: "compact", Fail: true, Draw: seed}, time.Second)
+		require.True(t, trap.Fail)
+		require.NotContains(t, trap.After, "d")
+		require.NotContains(t, trap.wanted, "a")
+	}
+}
+
+func TestOnlyANamedFailpointNeedsNoMatchingStack(t *testing.T) {
+	points := []failpoint.Point{{Name: "beforeSave"}, {Name: "s.a"}, {Name: "s.b"}}
+	c, unfiltered := newPointChooser(Tried{"compact": {"s.a": {}}}), 0
+	for seed := range uint64(50) {
+		trap := c.choose(points, freezeSettings{During: "compact", Inside: "compact|beforesave", Draw: seed}, time.Second)
+		if trap.Inside == "" {
+			unfiltered++
+			require.Equal(t, map[string]time.Duration{"beforeSave": 0}, trap.After)
+		}
+	}
+	require.Positive(t, unfiltered)
 }
 
 func TestPrefer(t *testing.T) {
@@ -71,9 +118,10 @@ func TestPrefer(t *testing.T) {
 
 func TestHoldsOutsideAPackage(t *testing.T) {
 	points := []failpoint.Point{{Name: "raft.Raft.run.1"}, {Name: "raftwal.Store.1"}, {Name: "agent.consul.apply.1"}}
-	c, armed := &pointChooser{tried: Tried{"start": {"raft.Raft.run.1": {}}}}, map[string]bool{}
+	c, armed := newPointChooser(Tried{"start": {"raft.Raft.run.1": {}}}), map[string]bool{}
 	for seed := range uint64(100) {
-		for _, name := range c.choose(rand.New(rand.NewPCG(seed, 0)), points, freezeSettings{During: "start", Outside: "raft"}) {
+		s := freezeSettings{During: "start", Outside: "raft", Inside: []string{"", "start"}[seed%2], Draw: seed}
+		for name := range c.choose(points, s, time.Second).After {
 			armed[name] = true
 		}
 	}
@@ -95,7 +143,8 @@ func TestHalfOfTheHoldsPreferChangedCode(t *testing.T) {
 	require.Equal(t, freezeSettings{During: "load", Prefer: preferred{"p.c"}}, s)
 	only := 0
 	for seed := range uint64(200) {
-		if armed := new(pointChooser).choose(rand.New(rand.NewPCG(seed, 0)), points, s); len(armed) == 1 && armed[0] == "p.c" {
+		s.Draw = seed
+		if slices.Equal(armedAtOnce(newPointChooser(nil).choose(points, s, time.Second)), []string{"p.c"}) {
 			only++
 		}
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 // overlapped returns the history of a run with three holds: one caught a goroutine, one caught none, and the run ended
-// during the last.
-func overlapped(t *testing.T) *history.History {
+// during the last. A catch has the given further evidence.
+func overlapped(t *testing.T, evidence string) *history.History {
 	h, at := &history.History{}, time.Duration(0)
 	add := func(process int, kind history.Kind, f, value string) {
 		at += time.Second
@@ -24,7 +24,7 @@ func overlapped(t *testing.T) *history.History {
 	add(history.Controller, history.Note, history.FPhase, `"load"`)
 	const hold = `{"id":%d,"takes":{"frozen":["n1"]},"fault":{"family":"freeze","deeds":[{"deed":"freeze","nodes":["n1"],` +
 		`"with":{"goroutines":1,"during":"compact","then":["election","crash"]}}]}}`
-	const caught = `{"id":%d,"evidence":{"held_at":{"n1":["p"]}},"pinned":{"0":{"caught":{"n1":["p"]}}}}`
+	caught := `{"id":%d,"evidence":{"held_at":{"n1":["p"]}` + evidence + `},"pinned":{"0":{"caught":{"n1":["p"]}}}}`
 	for id, outcome := range []string{caught, `{"id":%d,"nothing":true}`, caught} {
 		add(history.Nemesis, history.Invoke, "freeze", fmt.Sprintf(hold, id))
 		add(history.Nemesis, map[bool]history.Kind{true: history.OK, false: history.Info}[outcome == caught], "freeze",
@@ -38,13 +38,25 @@ func overlapped(t *testing.T) *history.History {
 
 func TestTriedRecordsFinishedOverlaps(t *testing.T) {
 	tried := Tried{}
-	tried.Record(overlapped(t))
+	tried.Record(overlapped(t, ""))
 	both := map[string]int{"election": 1, "crash": 1}
 	require.Equal(t, Tried{"compact": {"p": both, "": both}}, tried)
 }
 
+func TestOnlyAHoldInsideItsOperationIsCredited(t *testing.T) {
+	tried := Tried{}
+	tried.RecordInside(overlapped(t, ""))
+	require.Equal(t, Tried{"compact": {"": {"election": 2, "crash": 2, "*": 2}}}, tried)
+
+	tried = Tried{}
+	tried.RecordInside(overlapped(t, `,"inside":"compact","missed":["q"],"passes":{"alarm":["r"]}`))
+	once := map[string]int{"election": 1, "crash": 1, "*": 1}
+	require.Equal(t, Tried{"compact": {"p": once, "": once, "q": {"": 1}}, "alarm": {"r": {}}}, tried)
+	require.Equal(t, tried, tried.clone())
+}
+
 func TestAScheduleRecordsTheFailpointThatWasCaught(t *testing.T) {
-	s, err := fault.ScheduleOf(overlapped(t))
+	s, err := fault.ScheduleOf(overlapped(t, ""))
 	require.NoError(t, err)
 	require.NoError(t, s.Check(Default().Deeds(), fault.Layout{Nodes: []string{"n1"}}, time.Minute))
 	settings, err := fault.Settings[freezeSettings](s.Faults[0].Fault.Deeds[0])

@@ -31,6 +31,8 @@ func (d kvGenerator) watch() workload.Call {
 	case newest == 0 || how == 0: // now
 	case how < 3: // near or far in the future; lagging members take longer to get there
 		w.From = newest + int64(between(d.Rand, 2, 20_000))
+	case how == 3: // at the newest revision seen, which may be the oldest that a compaction has left
+		w.From = newest
 	case how < 5: // just after the newest revision seen, perhaps at another member
 		w.From = newest + 1
 	default: // in the past

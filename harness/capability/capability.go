@@ -90,6 +90,8 @@ const (
 	SaveSnapshot Name = "store.snapshot"
 	Compact      Name = "store.compact"
 	LargeEntry   Name = "store.large-entry"
+	// LargeState means that members store and delete ballast on request; see target.BallastStorer.
+	LargeState Name = "store.large-state"
 	// QuotaAlarm means that members raise and clear, on request, an alarm that makes the cluster refuse writes; see
 	// target.QuotaAlarmer.
 	QuotaAlarm Name = "store.quota"

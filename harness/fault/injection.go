@@ -38,6 +38,9 @@ func (in *Injection) Target() target.Target { return in.impl().Target() }
 // Members returns the current members of the cluster.
 func (in *Injection) Members() []string { return in.impl().Members() }
 
+// Member returns a node as the other members know it.
+func (in *Injection) Member(name string) node.Member { return in.impl().Member(name) }
+
 // SetMembers records the members of the cluster. The run does not wait for other nodes, and faults do not select them.
 // An action that changes the membership calls it once the cluster has agreed to the change.
 func (in *Injection) SetMembers(nodes ...string) error { return in.impl().SetMembers(nodes...) }
@@ -99,6 +102,10 @@ func (in *Injection) Upgrade(ctx context.Context, version, node string) error {
 // PauseClients keeps the clients from beginning calls until the fault is healed, and waits briefly for the calls in
 // flight. Canaries go on reading, and open watches stay open.
 func (in *Injection) PauseClients(ctx context.Context) { in.impl().PauseClients(ctx) }
+
+// RestrictClients lets the clients begin only calls of the operation f, such as "delete", until the fault is healed or
+// another one restricts them. The clients of a workload without that operation pause.
+func (in *Injection) RestrictClients(f string) { in.impl().RestrictClients(f) }
 
 // Pin adds a setting to the current action in the run's schedule. An action that decides something while it runs, such
 // as the failpoint at which it stops a node, pins the result so that a replay does the same.

@@ -25,7 +25,7 @@ type View struct {
 	// that it never waits for a node.
 	Statuses map[string]history.Status
 	// Elapsed is how long the load has lasted, and Left is the time left for faults. Elapsed, Left, Timing,
-	// Speed, LogKept, Lease, Avoid and Events are set for a [Director], but not for a [Nemesis].
+	// Speed, LogKept, Functions, Lease, Avoid and Events are set for a [Director], but not for a [Nemesis].
 	Elapsed, Left time.Duration
 	// Standing are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
 	// next one is in effect.
@@ -49,6 +49,8 @@ type View struct {
 	Speed int
 	// LogKept is the result of [target.LogCompactor].LogKept, or 0 if it is unknown.
 	LogKept uint64
+	// Functions is the result of [target.OperationLocator].OperationFunctions, or nil.
+	Functions map[string][]string
 	// Lease is how long the leases or locks of a workload last without renewal, or 0 if there are none.
 	Lease time.Duration
 	// Avoid lists the triggers of upstream bugs that a director must not provoke, such as [target.StalledGoroutines].

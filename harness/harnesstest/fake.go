@@ -416,7 +416,13 @@ func (f *Fake) Can() []capability.Name {
 		capability.NodeClock, capability.Clock, capability.TimeOfDay, capability.NodeFailpoint, capability.Failpoints,
 		capability.NodeRelaunch, capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact,
 		capability.QuotaAlarm, capability.ReplaceMember, capability.MixVersions, capability.LargeEntry,
+		capability.LargeState,
 	}
+}
+
+// SetBallast implements [target.BallastStorer]. The fake only answers.
+func (f *Fake) SetBallast(ctx context.Context, n node.Node, _ bool) error {
+	return f.Operate(ctx, n, capability.LargeEntry)
 }
 
 // Operate implements [target.Operator]. Leadership moves to the next node that serves; other requests do nothing.

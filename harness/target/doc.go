@@ -81,6 +81,7 @@
 //	PartHasher           comparing further state, such as sessions
 //	VoterReporter        recording changes of the voters that the server makes itself
 //	LogCompactor         scenarios that force a snapshot transfer
+//	OperationLocator     searches that hold a server inside its operations
 //	StorageReader        Raft's rules on disk
 //	LoadParser           checking that a restarted member loaded what it had stored
 //	Tappable             Raft's rules on the wire (RaftMessages)
@@ -124,6 +125,7 @@
 //	Operations
 //	Operator             maintenance as faults (MoveLeader, Defragment, SaveSnapshot, Compact, LargeEntry)
 //	QuotaAlarmer         the fault quota (QuotaAlarm)
+//	BallastStorer        the fault large-state (LargeState)
 //	LeaderMover          letting each member lead at the end of a run
 //	MembershipChanger    replacing members (ReplaceMember)
 //	VersionReporter      clusters of mixed versions (MixVersions)

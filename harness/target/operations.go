@@ -52,3 +52,9 @@ type QuotaAlarmer interface {
 	// SetQuotaAlarm raises or clears the alarm with this ID, through one member.
 	SetQuotaAlarm(ctx context.Context, n node.Node, id uint64, raised bool) error
 }
+
+// BallastStorer is a target with the capability [capability.LargeState], whose snapshots are otherwise small.
+type BallastStorer interface {
+	// SetBallast stores or deletes a few megabytes that no workload uses, through one member.
+	SetBallast(ctx context.Context, n node.Node, stored bool) error
+}

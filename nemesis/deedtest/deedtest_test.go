@@ -57,6 +57,7 @@ var (
 		"stall-at":      {Kind: "stall-at", Nodes: []string{"n1", "n3"}, With: json.RawMessage(`{"point":"beforeSave","for":"50ms"}`)},
 		"freeze":        {Kind: "freeze", Nodes: []string{"n1", "n2"}, With: json.RawMessage(`{"goroutines":2,"draw":3}`)},
 		"large-entry":   {Kind: "large-entry", Nodes: []string{"n1"}},
+		"large-state":   {Kind: "large-state", Nodes: []string{"n1"}},
 		"snapshot":      {Kind: "snapshot", Nodes: []string{"n3"}},
 	}
 )

@@ -173,6 +173,7 @@ var _ interface {
 	target.Adviser
 	target.AlarmParser
 	target.Attachable
+	target.BallastStorer
 	target.CaveatReporter
 	target.CheckerSelector
 	target.ClaimParser
@@ -187,6 +188,7 @@ var _ interface {
 	target.LockProvider
 	target.LogCompactor
 	target.MembershipChanger
+	target.OperationLocator
 	target.Operator
 	target.PartHasher
 	target.RejectionParser
@@ -431,7 +433,7 @@ func (t *Target) Can() []capability.Name {
 		capability.Lease,
 		capability.Leader, capability.MoveLeader, capability.SaveSnapshot, capability.ReplaceMember, capability.Clock,
 		capability.TimeOfDay,
-		capability.KVTree, capability.Failpoints,
+		capability.KVTree, capability.Failpoints, capability.LargeEntry, capability.LargeState,
 	}
 	if t.authority == nil {
 		can = append(can, capability.RaftMessages)

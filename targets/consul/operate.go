@@ -1,11 +1,13 @@
 package consul
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -16,7 +18,9 @@ import (
 func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name) error {
 	switch what {
 	case capability.MoveLeader: // a follower forwards it to the leader
-		return t.operate(ctx, http.MethodPost, n, "/v1/operator/raft/transfer-leader")
+		return t.transfer(ctx, n, "")
+	case capability.LargeEntry:
+		return t.largeEntries(ctx, n)
 	case capability.SaveSnapshot:
 		err := t.operate(ctx, http.MethodGet, n, "/v1/snapshot?stale")
 		if err != nil { // a snapshot changes nothing, so any error is a definite failure
@@ -29,7 +33,52 @@ func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name)
 
 // MoveLeaderTo implements [target.LeaderMover].
 func (t *Target) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
-	return t.operate(ctx, http.MethodPost, leader, "/v1/operator/raft/transfer-leader?id="+nodeID(to.Name, to.Incarnation))
+	return t.transfer(ctx, leader, "?id="+nodeID(to.Name, to.Incarnation))
+}
+
+// transferRefused matches the errors with which no transfer has begun (rpc.go: ForwardGRPC; hashicorp/raft's raft.go).
+var transferRefused = regexp.MustCompile(
+	`No cluster leader|node is not the leader|transfer in progress|cannot transfer leadership to itself|cannot find peer`)
+
+func (t *Target) transfer(ctx context.Context, n node.Node, query string) error {
+	err := t.operate(ctx, http.MethodPost, n, "/v1/operator/raft/transfer-leader"+query)
+	if err != nil && transferRefused.MatchString(err.Error()) {
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
+	}
+	return err
+}
+
+// largeValue is below the default limit of a value, 512 KiB. Three of them fill a segment of raft-wal that has 1 MiB.
+const largeValue, valuesPerSegment = 360 << 10, 3
+
+// largeEntries commits writes that change nothing, because their key does not have the index that they expect.
+func (t *Target) largeEntries(ctx context.Context, n node.Node) error {
+	value := make([]byte, largeValue)
+	for range valuesPerSegment {
+		err := t.exchange(ctx, http.MethodPut, n, "/v1/kv/sunder-large-entry?cas=1", bytes.NewReader(value), io.Discard)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ballastKeys of largeValue bytes exceed hashicorp/raft's buffers of 256 KiB, and the initial ones of a socket.
+const ballastKeys = 6
+
+// SetBallast implements [target.BallastStorer].
+func (t *Target) SetBallast(ctx context.Context, n node.Node, stored bool) error {
+	const prefix = "/v1/kv/sunder-ballast/"
+	if !stored {
+		return t.operate(ctx, http.MethodDelete, n, prefix+"?recurse")
+	}
+	value := make([]byte, largeValue)
+	for i := range ballastKeys {
+		if err := t.exchange(ctx, http.MethodPut, n, fmt.Sprint(prefix, i), bytes.NewReader(value), io.Discard); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // operate sends one request and discards the response body.

@@ -38,3 +38,12 @@ func TestLogKept(t *testing.T) {
 		require.Equal(t, want, (&Target{Flags: []string{"-hcl=" + hcl}}).LogKept(), hcl)
 	}
 }
+
+func TestLogKeptIsUnknownWhileTheWALServesDeletedEntries(t *testing.T) {
+	for store, want := range map[string]uint64{
+		"": 0, "raft_logstore { wal { segment_size_mb=16 } }": 0, smallSegments: 60, `raft_logstore { backend="boltdb" }`: 60,
+	} {
+		flags := []string{"-hcl=raft_snapshot_threshold=50 raft_trailing_logs=10 " + store}
+		require.Equal(t, want, (&Target{version: DefaultVersion, Flags: flags}).LogKept(), store)
+	}
+}

@@ -111,6 +111,13 @@ type Description struct {
 	SingleLeader bool `yaml:"single_leader"`
 	// Raft names the wire format of the members' consensus library, so that sunder can check their messages.
 	Raft *Raft `yaml:"raft"`
+	// LogKept is the largest number of entries that a member keeps in its log. Faults then make a member fall further
+	// behind, so that it needs a snapshot.
+	LogKept uint64 `yaml:"log_kept"`
+	// Functions lists parts of the names of functions, by the internal operation that they make up, such as
+	// `{install-snapshot: ["(*store).restore"]}`. A search holds goroutines inside them. It needs Build, and adds to
+	// what sunder knows of hashicorp/raft and etcd-io/raft. See docs/etcd-consul/search.md#overlaps.
+	Functions map[string][]string `yaml:"functions"`
 	// Promise is the consistency model to check: "linearizable" (the default), "sequential", "eventual", or an
 	// isolation level. See docs/your-system/target-files.md#promises.
 	Promise string `yaml:"promise"`
@@ -214,7 +221,7 @@ func Parse(path string, text []byte) (*Description, error) {
 	for _, check := range []func() (field string, err error){
 		d.checkNames, func() (string, error) { return d.findPrograms(dir) }, d.checkCalls, d.checkStart, d.checkRoles,
 		d.checkSetup, d.checkTemplates, d.bridge, d.checkRequests, d.checkStatus, d.checkExpressions,
-		d.checkPromise, d.checkMajority, d.checkRaft, d.checkDefaults, d.checkDump,
+		d.checkPromise, d.checkMajority, d.checkRaft, d.checkDefaults, d.checkDump, d.checkFunctions,
 	} {
 		if field, err := check(); err != nil {
 			return nil, doc.Wrap(field, err)

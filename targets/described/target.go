@@ -53,7 +53,9 @@ var _ interface {
 	target.FleetRequirer
 	target.Initializer
 	target.LeaderServed
+	target.LogCompactor
 	target.Namer
+	target.OperationLocator
 	target.OrderedStarter
 	target.PlacementReceiver
 	target.ReadinessParser

@@ -168,6 +168,7 @@ var _ interface {
 	target.LockProvider
 	target.LogCompactor
 	target.MembershipChanger
+	target.OperationLocator
 	target.Operator
 	target.PartHasher
 	target.PastHasher

@@ -55,11 +55,17 @@ func (t *Target) moveLeader(ctx context.Context, c etcdserverpb.MaintenanceClien
 		return fmt.Errorf("it does not lead, or no other member is known: %w", target.ErrNotApplied) // nothing was requested
 	}
 	at, _ := slices.BinarySearch(ids, self)
-	_, err = c.MoveLeader(ctx, &etcdserverpb.MoveLeaderRequest{TargetID: ids[(at+1)%len(ids)]})
+	return transfer(ctx, c, ids[(at+1)%len(ids)])
+}
+
+// transfer asks a member to hand its leadership to the one with this ID.
+func transfer(ctx context.Context, c etcdserverpb.MaintenanceClient, to uint64) error {
+	_, err := c.MoveLeader(ctx, &etcdserverpb.MoveLeaderRequest{TargetID: to})
 	switch {
 	case err == nil:
 		return nil
-	case strings.Contains(err.Error(), "not leader"): // checked before the transfer (v3rpc/maintenance.go: MoveLeader)
+	case strings.Contains(err.Error(), "not leader"), strings.Contains(err.Error(), "bad leader transferee"):
+		// Both are checked before the transfer (v3rpc/maintenance.go and server.go: MoveLeader).
 		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
 	}
 	return classify(err)
@@ -69,19 +75,18 @@ func (t *Target) moveLeader(ctx context.Context, c etcdserverpb.MaintenanceClien
 func (t *Target) MoveLeaderTo(ctx context.Context, leader node.Node, to node.Member) error {
 	conn, err := t.conn(leader)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
 	list, err := etcdserverpb.NewClusterClient(conn).MemberList(ctx, &etcdserverpb.MemberListRequest{})
 	if err != nil {
-		return fmt.Errorf("list members: %w", err)
+		return fmt.Errorf("list members: %w: %w", err, target.ErrNotApplied) // no transfer was requested
 	}
 	for _, m := range list.Members {
 		if slices.Contains(m.PeerURLs, t.peerURL(to)) {
-			_, err = etcdserverpb.NewMaintenanceClient(conn).MoveLeader(ctx, &etcdserverpb.MoveLeaderRequest{TargetID: m.ID})
-			return err
+			return transfer(ctx, etcdserverpb.NewMaintenanceClient(conn), m.ID)
 		}
 	}
-	return fmt.Errorf("it does not know the member %s", to.Name)
+	return fmt.Errorf("it does not know the member %s: %w", to.Name, target.ErrNotApplied) // nothing was requested
 }
 
 // compact compacts the cluster's history up to the member's latest revision. Kubernetes does the same every five

@@ -72,6 +72,9 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 		// that it looks silent.
 		delete(small, "maxWatchersPerSync")
 	}
+	if r.IntN(4) > 0 { // otherwise a leader sends about one snapshot in a run
+		small["releaseDelayAfterSnapshot"] = 1000
+	}
 	flags := map[string]string{}
 	sometimes := func(oneIn int, name string, values ...string) bool {
 		chosen := r.IntN(oneIn) == 0

@@ -15,6 +15,7 @@ const Goals = "coverage goals"
 // Record adds what a run has tried and reached.
 func (l *Ledger) Record(h *history.History, s reports.Summary) {
 	l.Overlaps.Record(h)
+	l.Inside.RecordInside(h)
 	if test, ok := h.Test(); ok {
 		drawn := map[string]string{}
 		for _, name := range test.Drawn {
@@ -125,12 +126,29 @@ func (l *Ledger) Totals() Sample {
 			t.Failpoints++
 		}
 	}
-	for _, points := range l.Overlaps {
+	for _, points := range l.Met() {
+		t.Overlaps += points
+	}
+	return t
+}
+
+// Met returns, for each pair of operations that a run has tried, the number of failpoints inside the first at which it
+// has met the second.
+func (l *Ledger) Met() map[[2]string]int {
+	met := map[[2]string]int{}
+	for first, points := range l.Inside {
 		for point, counts := range points {
-			if point != "" {
-				t.Overlaps += len(counts)
+			for second := range counts {
+				pair := [2]string{first, second}
+				switch {
+				case second == "" || second == "*" || second == "!": // these are no operations; see [nemesis.Tried]
+				case point == "":
+					met[pair] = max(met[pair], 0)
+				default:
+					met[pair]++
+				}
 			}
 		}
 	}
-	return t
+	return met
 }

@@ -44,8 +44,11 @@ type Ledger struct {
 	Target  string `json:"target"`  // the target's name, without a version
 	// Overlaps counts the pairs of operations that were made to meet: by the operation that was held, then by the
 	// failpoint, and then by the second operation. The empty failpoint counts attempts that caught nothing. Merging
-	// takes the larger of two counts.
+	// takes the larger of two counts. A goroutine may have been outside its operation, so they do not steer a search.
 	Overlaps nemesis.Tried `json:"overlaps"`
+	// Inside is like Overlaps, but credits only the holds that were inside their operation. It also has the failpoints
+	// that each operation is known to pass. It steers a search.
+	Inside nemesis.Tried `json:"inside,omitempty"`
 	// Preferred names the failpoints that faults should prefer. Only the input of a run has it, and merging drops it.
 	Preferred []string `json:"preferred,omitempty"`
 	// Settings has up to 20,000 pairs of randomized settings that some run had together.
@@ -122,8 +125,9 @@ type Sample struct {
 // New returns an empty ledger for the target with this name.
 func New(target string) *Ledger {
 	return &Ledger{
-		Version: Version, Target: target, Overlaps: nemesis.Tried{}, Settings: map[string]bool{},
-		Failpoints: map[string]bool{}, Features: map[string]map[string]bool{}, Findings: map[string]Finding{},
+		Version: Version, Target: target, Overlaps: nemesis.Tried{}, Inside: nemesis.Tried{},
+		Settings: map[string]bool{}, Failpoints: map[string]bool{},
+		Features: map[string]map[string]bool{}, Findings: map[string]Finding{},
 	}
 }
 
@@ -160,7 +164,11 @@ func (l *Ledger) check() error {
 	case l.Version != Version:
 		return fmt.Errorf("the ledger has version %d, but %w", l.Version, ErrVersion)
 	}
-	for first, points := range l.Overlaps {
+	return cmp.Or(checkCounts(l.Overlaps), checkCounts(l.Inside))
+}
+
+func checkCounts(tried nemesis.Tried) error {
+	for first, points := range tried {
 		for _, counts := range points {
 			if slices.ContainsFunc(slices.Collect(maps.Values(counts)), func(n int) bool { return n < 0 }) {
 				return fmt.Errorf("the overlaps of %q have a negative count", first)
@@ -179,6 +187,7 @@ func (l *Ledger) Merge(other *Ledger) error {
 		return fmt.Errorf("the ledger is for %s, not for %s", other.Target, l.Target)
 	}
 	l.Overlaps.Merge(other.Overlaps)
+	l.Inside.Merge(other.Inside)
 	l.addSettings(slices.Sorted(maps.Keys(other.Settings)))
 	for name, passed := range other.Failpoints {
 		l.Failpoints[name] = l.Failpoints[name] || passed

@@ -22,6 +22,7 @@ var midnight = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 func shard(i int) *Ledger {
 	l, name, at := New("etcd"), fmt.Sprint("point", i), midnight.Add(time.Duration(i)*time.Hour)
 	l.Overlaps = nemesis.Tried{"compact": {name: {"crash": 1}, "shared": {"crash": i}}}
+	l.Inside = nemesis.Tried{"compact": {name: {"crash": 1, "*": 1, "": 1}, "shared": {"crash": i}, "passed": {}}}
 	l.Failpoints = map[string]bool{"point1": false, "point2": false, "point3": false, name: true}
 	l.reach(Goals, "goal", i == 2)
 	l.addSettings([]string{name})
@@ -60,6 +61,9 @@ func TestReadVersion1(t *testing.T) {
 	written, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.JSONEq(t, string(stored), string(written))
+	require.NotEmpty(t, l.Overlaps)
+	require.Empty(t, l.Inside, "its holds may have been outside their operations")
+	require.Empty(t, l.Met())
 }
 
 func TestReadRefusesOtherFiles(t *testing.T) {
@@ -116,6 +120,7 @@ func TestSizeIsBounded(t *testing.T) {
 			point := fmt.Sprint("storage.mvcc.watchableStore.syncWatchersLoop.select.", i)
 			l.Overlaps[first][point], l.Failpoints[point] = counts, true
 		}
+		l.Inside[first] = l.Overlaps[first]
 	}
 	for i := range 2 * maxSettings {
 		l.addSettings([]string{fmt.Sprint("watch-progress-notify-interval=100ms snapshot-catchup-entries=", i)})
@@ -139,7 +144,7 @@ func TestSizeIsBounded(t *testing.T) {
 	require.NoError(t, reports.ReplaceFile(path, l.Encode))
 	info, err := os.Stat(path)
 	require.NoError(t, err)
-	require.Less(t, info.Size(), int64(10<<20))
+	require.Less(t, info.Size(), int64(16<<20))
 }
 
 func TestTheSizeLimitIsNamed(t *testing.T) {

@@ -183,19 +183,21 @@ func charts(l *ledger.Ledger) (all []chart) {
 	return all
 }
 
+// pairs returns the table of the operations that runs have tried, which are only those that the target has.
 func pairs(l *ledger.Ledger) (seconds []string, rows []pairRow) {
-	if len(l.Failpoints) == 0 {
-		return nil, nil
+	met := l.Met()
+	var firsts []string
+	for pair := range met {
+		firsts = append(firsts, pair[0])
+		seconds = append(seconds, pair[1])
 	}
-	firsts, seconds := l.Overlaps.Operations()
-	for _, first := range firsts {
-		row := pairRow{first, make([]int, len(seconds))}
-		for point, counts := range l.Overlaps[first] {
-			for i, second := range seconds {
-				if point != "" && counts[second] > 0 {
-					row.Points[i]++
-				}
-			}
+	slices.Sort(firsts)
+	slices.Sort(seconds)
+	seconds = slices.Compact(seconds)
+	for _, first := range slices.Compact(firsts) {
+		row := pairRow{First: first}
+		for _, second := range seconds {
+			row.Points = append(row.Points, met[[2]string{first, second}])
 		}
 		rows = append(rows, row)
 	}

@@ -235,7 +235,7 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 
 	// The ledger changes, so each run gets a copy of its own.
 	tried := ledger.New(s.ledger.Target)
-	tried.Overlaps = s.ledger.Overlaps
+	tried.Inside = s.ledger.Inside
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
 	}

@@ -167,7 +167,7 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 		if err != nil {
 			return nil, Placement{}, fmt.Errorf("--ledger: %w", err)
 		}
-		s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Overlaps).Prefer(l.Preferred)
+		s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Inside).Prefer(l.Preferred)
 	}
 	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
 	about.Workload, about.Nemesis, about.Bug = s.Workload, s.storedNemesis(), strings.Join(s.Bugs, ",")

@@ -14,6 +14,7 @@ type optional struct {
 	target.AlarmParser
 	target.AliasParser
 	target.Attachable
+	target.BallastStorer
 	target.CaveatReporter
 	target.CheckerSelector
 	target.ClaimParser
@@ -37,6 +38,7 @@ type optional struct {
 	target.MajorityServer
 	target.MembershipChanger
 	target.Namer
+	target.OperationLocator
 	target.Operator
 	target.OrderedStarter
 	target.PartHasher

@@ -30,4 +30,5 @@ status:
   term: term
   leader: leader
 claim: '"election won".*"term":(\d+)'
+log_kept: 1500
 raft: {protocol: hashicorp/raft, prefix: r, all_vote: true}

@@ -90,12 +90,12 @@ func (w *worker) work(loading, running context.Context) {
 		if w.pool.rush.joins(w.rank, rushed) != nil && !w.group.accompanied {
 			continue // a rush began during the sleep, and an ordinary call could block until it is over
 		}
-		if !w.pool.Cluster.Calls.Enter() {
+		call, entered := w.enter(load)
+		if !entered {
 			wait.Sleep(loading, control.PollInterval)
 			due = w.nextDue(time.Now(), load)
 			continue
 		}
-		call := w.nextCall(load)
 		began := time.Now()
 		answered := w.callAndLeave(loading, running, call)
 		_, redirected := w.redirect()

@@ -7,8 +7,9 @@ import (
 
 // A Gate lets faults pause the calls of the load. The zero value is open.
 type Gate struct {
-	closed atomic.Int32 // the number of faults that keep it closed
-	inside atomic.Int32 // the calls in flight
+	closed atomic.Int32           // the number of faults that keep it closed
+	inside atomic.Int32           // the calls in flight
+	only   atomic.Pointer[string] // see Only
 }
 
 // callsTimeout limits the wait for calls in flight, which another fault may block.
@@ -22,6 +23,14 @@ func (g *Gate) Enter() bool {
 		return false
 	}
 	return true
+}
+
+// Only returns the one operation that clients may call, or "" if they may call all.
+func (g *Gate) Only() string {
+	if f := g.only.Load(); f != nil {
+		return *f
+	}
+	return ""
 }
 
 // Leave ends a call.

@@ -45,6 +45,9 @@ func (in *Injection) SetMembers(nodes ...string) error {
 // Members returns the current members of the cluster.
 func (in *Injection) Members() []string { return in.cluster.Members() }
 
+// Member implements fault.Injection.Member.
+func (in *Injection) Member(name string) node.Member { return in.cluster.reconfig.member(name) }
+
 // OnHeal registers a function that undoes an action. It runs once, even if the action failed.
 func (in *Injection) OnHeal(undo func(context.Context) error) {
 	in.mu.Lock()
@@ -90,6 +93,17 @@ func (in *Injection) PauseClients(ctx context.Context) {
 	for gate.inside.Load() > 0 && wait.Sleep(ctx, time.Millisecond) {
 	}
 	in.Saw("calls_in_flight", gate.inside.Load())
+}
+
+// RestrictClients implements fault.Injection.RestrictClients.
+func (in *Injection) RestrictClients(f string) {
+	gate := &in.cluster.Calls
+	in.OnHeal(func(context.Context) error {
+		gate.only.CompareAndSwap(&f, nil)
+		return nil
+	})
+	gate.only.Store(&f)
+	in.Saw("only_calls", f)
 }
 
 // BeginAction attributes further evidence to the fault's action with this index.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
@@ -46,6 +47,9 @@ const (
 	isolate                   // like cutAway for one node, but always a plain partition
 	kill                      // like crash, but never a power failure
 	oneError                  // fail one disk call of one, or reset one of its connections; it returns on delivery
+	largeState                // store ballast through one, so that snapshots are large
+	onlyDeletes               // pause all clients of a store with revisions, except for their deletions
+	onlyWatches               // likewise, except for their watches
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
@@ -101,10 +105,10 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		return plainFault("move-leader", selector.Up(v, nodes))
 	case largeEntry:
 		return plainFault("large-entry", selector.Up(v, nodes))
-	case compact, defragment, replace, remove, alarm, shutDown, idle:
+	case compact, defragment, replace, remove, alarm, shutDown, idle, largeState:
 		family := map[action]string{
 			compact: "compact", defragment: "defragment", replace: "replace", alarm: "quota", shutDown: "restart",
-			remove: "remove", idle: "idle",
+			remove: "remove", idle: "idle", largeState: "large-state",
 		}[a]
 		if !c.supports(v, family) {
 			return nil
@@ -115,6 +119,10 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 			return inject(family, variant)
 		}
 		return nil
+	case onlyDeletes:
+		return idleExcept(v, "delete")
+	case onlyWatches:
+		return idleExcept(v, "watch")
 	case holdOne:
 		if !c.supports(v, "hold-connection") {
 			return nil
@@ -141,6 +149,15 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		f.Family, f.Deeds[0].Kind = "hold", "hold"
 	}
 	return f
+}
+
+// idleExcept returns a fault that lets clients call only one operation, or nil for a store without revisions.
+func idleExcept(v fault.View, f string) *fault.Fault {
+	if !slices.Contains(v.Can, capability.MVCC) {
+		return nil
+	}
+	with, _ := json.Marshal(map[string]string{"except": f}) // strings always marshal
+	return &fault.Fault{Family: "idle", Deeds: []fault.Action{{Kind: "pause-clients", With: with}}}
 }
 
 // plainFault returns a fault whose one action has the family's name and no settings, or nil if there are no nodes.

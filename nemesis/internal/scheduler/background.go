@@ -48,7 +48,7 @@ func launch(a action, role string) step {
 
 // blocked is how long a fault in the background may take to be confirmed. After that, it probably waits for a later
 // step.
-const blocked = 300 * time.Millisecond
+const blocked = 200 * time.Millisecond
 
 // awaitLaunched waits until a fault in the background has taken effect or seems blocked.
 func awaitLaunched(a action, role string) step {

@@ -2,153 +2,156 @@ package scheduler
 
 import (
 	"encoding/json"
-	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/fault"
-	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// overlaps makes two operations meet on one member: it holds a goroutine in the middle of the first, and causes the
-// second. By chance, that almost never happens, because each operation is rare and short. Enumerating the places to
-// hold finds more than choosing them at random does (Dong et al., ATC 2025).
-type overlaps struct {
-	firsts, seconds []operation
-	tried           map[[2]string]int // by the names of two operations
-	points          map[string]int    // by operation: the number of failpoints at which it was held
-	// careful says that a goroutine must not resume if it was held in the Raft library.
-	careful bool
+// An overlap is the plan of one meeting of operations.
+type overlap struct {
+	first operation
+	then  []operation // caused, in this order, while the first is held
+	// words describe the functions of the first operation; see failpoint.Trap.Inside.
+	words string
+	// mustCrash says that the held goroutine must not resume, and outside that it must not be in the Raft library.
+	mustCrash, outside bool
+	// quiet pauses the clients from when no operation needs them until the end, because later writes would repair some
+	// kinds of damage.
+	quiet bool
 }
 
-// newOverlaps returns nil for a cluster without failpoints.
-func newOverlaps(c Catalogue, v fault.View) *overlaps {
-	if !c.supports(v, "freeze") || !c.supports(v, "kill") {
-		return nil
-	}
-	o := &overlaps{
-		tried: map[[2]string]int{}, points: map[string]int{}, careful: slices.Contains(v.Avoid, target.StalledGoroutines),
-	}
-	for _, op := range operations {
-		if !c.supports(v, op.family) || op.needs != nil && !op.needs(v) || op.peers && alone(v) {
-			continue
-		}
-		if !op.onlySecond {
-			o.firsts = append(o.firsts, op)
-		}
-		if !op.onlyFirst {
-			o.seconds = append(o.seconds, op)
-		}
-	}
-	for first, points := range c.Families["freeze"].Tried {
-		o.points[first] = len(points)
-		for _, counts := range points {
-			for second, n := range counts {
-				o.tried[[2]string{first, second}] += n
-			}
-		}
-	}
-	return o
-}
+// scenario plays the next overlap.
+func (o *overlaps) scenario(r *rand.Rand) []step { return o.plan(r).steps(r) }
 
-// crashWeight is how many times as often as another operation a crash follows. It shows what each step has left on the
-// disk, so its outcome differs at more failpoints, and it takes little time.
-const crashWeight = 4
-
-// next returns the pair that was tried least, relative to the number of places at which its first can be held.
-func (o *overlaps) next(r *rand.Rand) (first, second operation) {
-	const mostPoints = 20 // or the load, which passes hundreds, would take all the time
-	least := math.Inf(1)
-	for _, a := range o.firsts {
-		for _, b := range o.seconds {
-			// The random term breaks ties, also between searches that continue from the same counts.
-			tried := (float64(o.tried[[2]string{a.name, b.name}]) + r.Float64()) / float64(mostPoints/2+
-				min(o.points[a.name], mostPoints))
-			if b.name == crashName {
-				tried /= crashWeight
-			}
-			// A process that is shutting down cannot end again, and does not stay to catch up.
-			impossible := a.ends && (b.ends || b.writes)
-			if tried < least && !impossible {
-				least, first, second = tried, a, b
-			}
-		}
-	}
-	o.tried[[2]string{first.name, second.name}]++
-	return first, second
-}
-
-// fillers returns quick operations to cause before the second, because reaching the hold takes longer than they do.
-// Each is sometimes left out, since one may repair or prevent the harm of another.
-func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
-	if second.name == crashName && r.IntN(2) == 0 { // they flush and sync, and give timers time to do so
-		return nil
-	}
-	quick := slices.DeleteFunc(random.Shuffled(r, o.seconds), func(op operation) bool {
-		return !op.quick || op.name == second.name || r.IntN(3) == 0
-	})
-	for _, op := range quick {
-		o.tried[[2]string{first.name, op.name}]++
-	}
-	return quick
-}
-
-// scenario plays the next overlap. Sometimes the clients pause, or the subject restarts at the end, which shows what
-// the overlap has left on its disk.
-func (o *overlaps) scenario(r *rand.Rand) []step {
+func (o *overlaps) plan(r *rand.Rand) overlap {
 	first, second := o.next(r)
-	then := append(o.fillers(r, first, second), second)
-	if !second.ends && r.IntN(2) == 0 { // the hold may keep it from finishing, and it then meets itself
-		then = append(then, second)
+	l := overlap{
+		first:     first,
+		then:      append(o.fillers(r, first, second), second),
+		words:     strings.ToLower(strings.Join(o.functions[Base(first.name)], "|")),
+		mustCrash: o.mustCrash(r, first, second),
+		quiet:     r.IntN(8) == 0 || first.topic == storage && r.IntN(3) == 0,
 	}
-	// A careful overlap either ends with a crash, or holds a goroutine outside the library. A shutdown lets it resume.
-	mustCrash := o.careful && !first.ends && (second.name == crashName || !second.ends && r.IntN(2) == 0)
-	if mustCrash && second.name != crashName {
-		then = append(then, operations[slices.IndexFunc(operations, func(op operation) bool { return op.name == crashName })])
+	if second.name == ErrorName && r.IntN(2) == 0 { // otherwise the load may use up the error
+		l.quiet = true
 	}
-	steps := []step{chooseSubject(first.leads), recast}
-	if first.prepare != nil {
-		steps = append(steps, first.prepare(r)...)
+	l.outside = o.careful && !l.mustCrash
+	if second.quick && r.IntN(2) == 0 { // the hold may keep it from finishing, and it then meets itself
+		l.then = append(l.then, second)
 	}
-	if writes := first.writes || slices.ContainsFunc(then, func(op operation) bool { return op.writes }); !writes &&
-		r.IntN(3) == 0 {
-		steps = append(steps, launch(idle, all), awaitLaunched(idle, all))
+	if l.mustCrash && second.name != crashName {
+		l.then = append(l.then, crashing)
 	}
-	steps = append(steps, o.hold(r, first, then, mustCrash), awaitArmed)
-	for _, s := range first.cause(r) {
+	return l
+}
+
+func (l overlap) last() operation { return l.then[len(l.then)-1] }
+
+func (l overlap) steps(r *rand.Rand) []step {
+	steps := []step{chooseSubject(l.first.role), recast}
+	if l.first.prepare != nil {
+		steps = append(steps, l.first.prepare(r)...)
+	}
+	if l.quiet && !l.first.writes && l.lastWriter() < 0 {
+		steps = append(steps, l.pause(r)...)
+	}
+	steps = append(steps, l.hold(r), awaitArmed)
+	for _, s := range l.first.cause(r) {
 		steps = append(steps, untilCaught(s))
 	}
-	var meanwhile []step
-	for _, op := range then {
+	// The faults in the foreground are healed first, because those in the background may need a quorum.
+	steps = append(steps, ifCaught(l.meanwhile(r)), release(holdInside, subject), healAll, surface(idle), awaitEffect,
+		healAll, awaitUp(all))
+	return append(steps, l.aftermath(r)...)
+}
+
+// lastWriter returns the index of the last of the later operations that needs the load, or -1.
+func (l overlap) lastWriter() int {
+	for i, op := range slices.Backward(l.then) {
+		if op.writes {
+			return i
+		}
+	}
+	return -1
+}
+
+// pause pauses the clients. Their last change is often a deletion: unlike a write, it leaves nothing behind that says
+// how far the store had come, once it is compacted.
+func (l overlap) pause(r *rand.Rand) []step {
+	steps := []step{launch(idle, all), awaitLaunched(idle, all)}
+	if l.first.topic != storage || r.IntN(4) == 0 {
+		return steps
+	}
+	return slices.Concat([]step{begin(onlyDeletes, all), awaitFewCalls}, steps, []step{heal(onlyDeletes, all)})
+}
+
+// awaitFewCalls waits for as long as a few calls take, which does not depend on the election timeout.
+func awaitFewCalls(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	const fewCalls = 200 * time.Millisecond
+	left := p.began.Elapsed + fewCalls - v.Elapsed
+	return fault.Move{Wait: left}, left <= 0
+}
+
+// meanwhile returns the steps from the catch until the goroutine resumes. That happens after the last operation or in
+// its midst, while its faults are still active.
+func (l overlap) meanwhile(r *rand.Rand) (steps []step) {
+	if l.quiet && l.first.writes && l.lastWriter() < 0 {
+		steps = append(steps, launch(idle, all))
+	}
+	for i, op := range l.then {
 		own := []step{recast}
 		if op.prepare != nil {
 			own = append(own, op.prepare(r)...)
 		}
-		for _, s := range append(own, op.cause(r)...) {
+		if l.quiet && i == l.lastWriter() {
+			own = append(own, launch(idle, all))
+		}
+		cause := op.cause(r)
+		if i == len(l.then)-1 && !op.ends && !op.resumes {
+			cause = append(cause, sleep(r, 0.1, 1))
+			at := len(cause)
+			if r.IntN(2) == 0 {
+				at = 1 + r.IntN(len(cause)-1)
+			}
+			cause = slices.Insert(cause, at, sleep(r, 0.05, 0.3), release(holdInside, subject), sleep(r, 0.1, 0.5))
+		}
+		for _, s := range append(own, cause...) {
 			if !op.ends {
 				s = whileHeld(s)
 			}
-			meanwhile = append(meanwhile, s)
+			steps = append(steps, s)
 		}
 	}
-	if !then[len(then)-1].ends {
-		meanwhile = append(meanwhile, sleep(r, 0.1, 1))
-	}
-	steps = append(steps, ifCaught(meanwhile), release(holdInside, subject), heal(crash, subject), surface(idle),
-		awaitEffect, healAll, awaitUp(all))
-	if !first.ends && !then[len(then)-1].ends && r.IntN(4) > 0 {
-		steps = append(steps, wait(r, 0.5, 2), begin(crash, subject), heal(crash, subject), awaitUp(subject))
-	}
-	return append(steps, surface())
+	return steps
 }
 
-// chooseSubject chooses the leader or, unless it must lead, more often a follower.
-func chooseSubject(leads bool) step {
+// aftermath returns the steps after all is healed. A restart shows what the overlap has left on the subject's disk, but
+// cures a member that is stuck, so a probe comes first.
+func (l overlap) aftermath(r *rand.Rand) []step {
+	var restart []step
+	onDisk := l.quiet && l.first.topic == storage && !l.last().resumes
+	if restarted := l.first.ends || l.last().ends; !restarted && (onDisk || l.last().resumes || r.IntN(5) == 0) {
+		restart = []step{wait(r, 0.5, 2), begin(crash, subject), heal(crash, subject), awaitUp(subject)}
+	}
+	if onDisk {
+		// A probe writes, so here it follows the restart. Watches read the history before any write can change it.
+		return append(restart, begin(onlyWatches, all), awaitEffect, release(idle, all), awaitFewCalls, awaitFewCalls,
+			surface())
+	}
+	if restart == nil { // every play ends with a probe
+		return []step{surface()}
+	}
+	return append([]step{surface(), healAll, probe}, restart...)
+}
+
+// chooseSubject chooses a node of a role or, without one, the leader or more often a follower.
+func chooseSubject(role string) step {
 	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		p.roles[subject] = p.roles[follower]
-		if leads || alone(v) || r.IntN(3) == 0 {
+		if role == leader || alone(v) || role == "" && r.IntN(3) == 0 {
 			p.roles[subject] = p.roles[leader]
 		}
 		return fault.Move{}, true
@@ -159,34 +162,36 @@ func chooseSubject(leads bool) step {
 const raftPackage = "raft"
 
 // hold sets the trap. Its fault stays in the background, and takes effect when it has caught a goroutine.
-func (o *overlaps) hold(r *rand.Rand, first operation, then []operation, mustCrash bool) step {
+func (l overlap) hold(r *rand.Rand) step {
 	settings := struct {
 		Goroutines int            `json:"goroutines"`
 		Draw       uint32         `json:"draw"`
 		During     string         `json:"during"`
+		Inside     string         `json:"inside,omitempty"`
 		Then       []string       `json:"then"`
 		Delay      fault.Duration `json:"delay,omitempty"`
 		Outside    string         `json:"outside,omitempty"`
-	}{Goroutines: 1, Draw: r.Uint32(), During: first.name}
-	if o.careful && !mustCrash {
+		Fail       bool           `json:"fail,omitempty"`
+	}{Goroutines: 1, Draw: r.Uint32(), During: l.first.name, Inside: l.words, Fail: l.last().name == failName}
+	if l.outside {
 		settings.Outside = raftPackage
 	}
-	for _, op := range then {
+	for _, op := range l.then {
 		settings.Then = append(settings.Then, op.name)
 	}
 	settings.Then = slices.Compact(settings.Then)
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-		if first.delay != nil {
-			settings.Delay = fault.Duration(min(first.delay(v), LongestDelay))
+		if l.first.delay != nil {
+			settings.Delay = fault.Duration(min(l.first.delay(v), LongestDelay))
 		}
-		if mustCrash && v.Left < time.Duration(settings.Delay)+2*crashTime { // the end of the run would release it
+		if l.mustCrash && v.Left < time.Duration(settings.Delay)+2*crashTime { // the end of the run would release it
 			return fault.Move{}, true
 		}
 		with, _ := json.Marshal(settings) // plain data always marshals
 		key, nodes := faultKey{holdInside, subject}, p.roles[subject]
 		p.starting, p.background[key] = &key, true
 		return fault.Move{Start: &fault.Fault{
-			Family: "freeze", Shape: first.name, Aim: subject, Nodes: nodes,
+			Family: "freeze", Shape: Base(l.first.name), Aim: subject, Nodes: nodes,
 			Deeds: []fault.Action{{Kind: "freeze", Nodes: nodes, With: with}},
 		}}, true
 	}
@@ -194,7 +199,7 @@ func (o *overlaps) hold(r *rand.Rand, first operation, then []operation, mustCra
 
 // awaitArmed leaves the trap time to be set. Nothing confirms that, because a fault is confirmed by its effect.
 func awaitArmed(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	const arming = 60 * time.Millisecond
+	const arming = 100 * time.Millisecond
 	left := p.began.Elapsed + arming - v.Elapsed
 	return fault.Move{Wait: left}, left <= 0
 }
@@ -215,7 +220,10 @@ const crashTime = 2 * time.Second
 // election timeouts, the goroutine would otherwise resume before a crash that is meant to come first.
 func whileHeld(s step) step {
 	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-		trap, _ := p.inBackground(holdInside, subject)
+		trap, held := p.inBackground(holdInside, subject)
+		if !held {
+			return s(p, r, v)
+		}
 		left := min(trap.Since+LongestHold-v.Elapsed, v.Left) - crashTime
 		if left <= 0 {
 			return fault.Move{}, true

@@ -24,6 +24,10 @@ func ableView(n int) fault.View {
 		v.Can = append(v.Can, f.Needs...)
 	}
 	v.LogKept, v.Lease, v.Left = 10, time.Second, time.Minute
+	v.Functions = map[string][]string{}
+	for _, name := range target.InternalOperations() {
+		v.Functions[name] = []string{"Do", name}
+	}
 	return v
 }
 
@@ -31,6 +35,7 @@ func ableView(n int) fault.View {
 type enactment struct {
 	During  string   `json:"during"`
 	Then    []string `json:"then"`
+	Inside  string   `json:"inside"`
 	Outside string   `json:"outside"`
 	// held has the actions that began while a goroutine was held, and resumed says that its process outlived the hold.
 	held    []fault.Action
@@ -93,45 +98,66 @@ func overlapsOf(t *testing.T, c Catalogue, v fault.View) scenario {
 	return o.scenario
 }
 
-func TestEveryPairOfOperationsMeetsBeforeAnyButACrashRepeats(t *testing.T) {
-	firsts, seconds := Operations()
+func TestTargetsKnowTheOperationsThatAreHeld(t *testing.T) {
+	firsts, _ := Operations()
+	require.Equal(t, target.InternalOperations(), firsts)
+}
+
+func TestEveryPairOfOperationsCanMeet(t *testing.T) {
 	kinds := map[string]string{
 		"compact": "compact", "defragment": "defragment", "save-snapshot": "snapshot", "transfer-leadership": "move-leader",
-		"change-members": "replace", "alarm": "quota-alarm", "expire-leases": "pause-clients",
-		"shut-down": "stop-gracefully", "leave": "remove", "crash": "kill",
+		"transfer-leadership/stalled": "move-leader", "change-members": "replace", "alarm": "quota-alarm",
+		"expire-leases": "pause-clients", "shut-down": "stop-gracefully", "leave": "remove", "crash": "kill",
 	}
-	s, met := overlapsOf(t, builtIn(), ableView(3)), map[[2]string]bool{}
-	for seed := uint64(0); len(met) < len(firsts)*len(seconds)-10; seed++ { // five cannot follow a shutdown or a removal
-		e := enact(t, s, seed, ableView(3+int(seed%3)), true)
-		second := e.Then[len(e.Then)-1]
-		require.False(t, met[[2]string{e.During, second}] && second != crashName, "%s and %s", e.During, second)
-		for _, then := range e.Then {
-			met[[2]string{e.During, then}] = true
-		}
-		if kind := kinds[second]; kind != "" && e.During != "shut-down" && e.During != "leave" { // the simulated subject is down at once
-			require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
-				return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
-			}), "%s and %v: %v", e.During, e.Then, e.held)
+	all, seed := newOverlaps(builtIn().withExplicit(), ableView(3)), uint64(0)
+	for _, first := range all.firsts {
+		for _, second := range all.seconds {
+			if !all.possible(first, second) {
+				continue
+			}
+			seed++
+			o := *all
+			o.firsts, o.seconds = []operation{first}, []operation{second}
+			e := enact(t, o.scenario, seed, ableView(3+int(seed%3)), true)
+			require.Equal(t, "do|"+Base(first.name), e.Inside)
+			if kind := kinds[second.name]; kind != "" && !first.ends && first.name == Base(first.name) {
+				// Otherwise the simulated subject or leader may be down.
+				require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
+					return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
+				}), "%s and %v: %v", e.During, e.Then, e.held)
+			}
 		}
 	}
 }
 
 func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
 	c, tried := builtIn(), map[string]map[string]map[string]int{}
-	firsts, seconds := Operations()
-	for _, first := range firsts {
-		tried[first] = map[string]map[string]int{"point": {}}
-		for _, second := range seconds {
-			tried[first]["point"][second] = 5
+	for _, first := range operations {
+		tried[first.name] = map[string]map[string]int{"point": {}}
+		for _, second := range operations {
+			tried[first.name]["point"][second.name] = 1000
 		}
-		tried[first]["point"][crashName] = 5 * crashWeight
 	}
 	tried["defragment"]["point"]["election"] = 3
+	c.Families = maps.Clone(c.Families) // other tests share them
 	freeze := c.Families["freeze"]
 	freeze.Tried = tried
 	c.Families["freeze"] = freeze
 	e := enact(t, overlapsOf(t, c, ableView(3)), 1, ableView(3), true)
 	require.Equal(t, []string{"defragment", "election"}, []string{e.During, e.Then[len(e.Then)-1]})
+}
+
+func TestATransferGoesToTheImpairedPeer(t *testing.T) {
+	o := newOverlaps(builtIn().withExplicit(), ableView(5))
+	o.firsts = o.firsts[:1]
+	o.seconds = slices.DeleteFunc(o.seconds, func(op operation) bool { return op.name != "transfer-leadership/stalled" })
+	for seed := range uint64(20) {
+		held := slices.DeleteFunc(enact(t, o.scenario, seed, ableView(5), true).held, func(a fault.Action) bool {
+			return a.Kind == "pause-clients"
+		})
+		require.Equal(t, "move-leader", held[1].Kind)
+		require.JSONEq(t, `{"to":"`+held[0].Nodes[0]+`"}`, string(held[1].With))
+	}
 }
 
 func TestNothingIsCausedIfNothingIsHeld(t *testing.T) {
@@ -156,7 +182,7 @@ func TestAGoroutineOfTheLibraryNeverResumesIfThatIsAvoided(t *testing.T) {
 			require.Equal(t, raftPackage, e.Outside, "%s and %v", e.During, e.Then)
 		}
 	}
-	require.InDelta(t, 100, resumed, 50)
+	require.Greater(t, resumed, 100)
 	v.Left = time.Second
 	for seed := range uint64(20) {
 		e := enact(t, s, seed, v, true)
@@ -167,7 +193,7 @@ func TestAGoroutineOfTheLibraryNeverResumesIfThatIsAvoided(t *testing.T) {
 func TestOverlapsOfASingleMember(t *testing.T) {
 	v := ableView(1)
 	s, met := overlapsOf(t, builtIn(), v), map[string]bool{}
-	for seed := range uint64(60) {
+	for seed := range uint64(100) {
 		e := enact(t, s, seed, v, true)
 		require.Equal(t, "n1", e.subject)
 		for _, name := range append(e.Then, e.During) {
@@ -175,7 +201,10 @@ func TestOverlapsOfASingleMember(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t,
-		[]string{Load, "compact", "defragment", "save-snapshot", "expire-leases", "shut-down", "start", crashName},
+		[]string{
+			Load, "apply", "compact", "defragment", "save-snapshot", "take-snapshot", "expire-leases", "shut-down", "start",
+			ErrorName, failName, crashName,
+		},
 		slices.Collect(maps.Keys(met)))
 }
 

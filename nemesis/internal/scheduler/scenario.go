@@ -172,7 +172,7 @@ func catchingUp(r *rand.Rand) []step {
 // restart, they install the snapshot under their clients' open watches and sessions (Raft §7).
 func snapshotWhileServing(r *rand.Rand) []step {
 	return []step{
-		begin(cutAway, laggards), awaitBehind(laggards), heal(cutAway, laggards),
+		begin(cutAway, laggards), fillSegment(laggards), awaitBehind(laggards), heal(cutAway, laggards), surface(),
 		awaitLogged(history.ToldSendsSnapshot, laggards), wait(r, 2, 4),
 	}
 }

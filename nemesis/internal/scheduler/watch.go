@@ -132,6 +132,9 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		if w.search && w.swarm.withExplicit().supports(v, "remove") {
 			w.candidates = append(w.candidates, candidate{scenario: removedLeader, weight: 3})
 		}
+		if w.search {
+			w.candidates = append(w.candidates, operationCandidates(w.swarm.Catalogue, v)...)
+		}
 		for i := range w.candidates {
 			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
 		}
