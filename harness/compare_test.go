@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -65,4 +66,34 @@ func TestPartsAreComparedAtOneIndex(t *testing.T) {
 		require.Equal(t, checking.Invalid, results["state"].Verdict, results["state"].Why)
 		require.Equal(t, "state/diverged-state/sessions", results["state"].Findings[0].Signature)
 	})
+}
+
+// passingDifference is a target whose last node has different sessions until a time.
+type passingDifference struct {
+	*harnesstest.Fake
+	until time.Time
+}
+
+func (p passingDifference) HashParts(_ context.Context, n node.Node) ([]history.Hash, error) {
+	h := history.Hash{Part: "sessions", Revision: 2, Sum: "a"}
+	if time.Now().Before(p.until) {
+		h.Revision = 1
+		if n.Name() == "n3" {
+			h.Sum = "b"
+		}
+	}
+	return []history.Hash{h}, nil
+}
+
+func TestPartsAreComparedWhileClientsPause(t *testing.T) {
+	for nemesis, want := range map[string]checking.Verdict{"idle": checking.Invalid, "pause@one": checking.Valid} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			test := newTest(t, fake, nemesis)
+			test.Target = passingDifference{fake, time.Now().Add(test.TimeLimit / 2)}
+			_, results, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.Equal(t, want, results["state"].Verdict, results["state"].Why)
+		})
+	}
 }

@@ -4,40 +4,93 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // The variants of power failures: all unsynced data is lost, or some of its pages survive.
 const (
 	lostVariant = "lost"
 	tornVariant = "torn"
+	// midSyncVariant waits for a sync, and keeps some sectors of its data. It is chosen only by name, and by a search.
+	midSyncVariant = "mid-sync"
 )
+
+var powerVariants = []string{lostVariant, tornVariant}
 
 // power kills nodes and drops their unsynced writes. A node that acknowledged a write or voted before syncing has
 // forgotten it after the restart.
-var power = nodeFamily("power", Family{
+var power = newFamily(Family{
 	About:  "simulate a power failure: kill nodes and drop all or some of their unsynced writes",
-	Shapes: []string{lostVariant, tornVariant},
+	Shapes: []string{lostVariant, tornVariant, midSyncVariant},
 	Aims:   anyNodes,
 	// The impact does not include the disk, which keeps everything that was synced.
 	Deeds: fault.ActionKinds{"lose-power": nodeAction(fault.ActionKind{
 		About: "kill nodes and drop their unsynced writes",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},
 	}, down, losePower)},
-}, func(r *rand.Rand, variant string) any { return randomPower(r, variant) })
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
+	variant = random.Or(r, variant, powerVariants)
+	sel = selector.Choose(r, v, sel, anyNodes)
+	settings := outageSettings{powerSettings: randomPower(r, variant), MidSync: variant == midSyncVariant}
+	return nodeFault("power", variant, sel, running(r, v, sel), "lose-power", settings)
+})
 
 var errNoDisk = unsupported("inject disk faults")
 
-func losePower(ctx context.Context, in *fault.Injection, nodes []string, s powerSettings) error {
-	if err := in.Hold(ctx, killed, nodes...); err != nil {
+func losePower(ctx context.Context, in *fault.Injection, nodes []string, s outageSettings) error {
+	var caught atomic.Int64
+	state := killed
+	if s.MidSync {
+		state.Enter = func(ctx context.Context, n node.Node) error { return killInSync(ctx, n, &caught) }
+	}
+	if err := in.Hold(ctx, state, nodes...); err != nil {
 		return err
 	}
+	if s.MidSync {
+		in.Saw("caught_syncs", caught.Load())
+		if caught.Load() == 0 {
+			in.CameTo("the power failed before any sync had a record in several sectors")
+		}
+	}
 	return loseUnsynced(in, nodes, s.Torn)
+}
+
+type outageSettings struct {
+	powerSettings
+	// MidSync delays the failure until a sync is under way. A simulated sync takes no time, so a failure at a random
+	// moment almost never tears a record.
+	MidSync bool `json:"mid_sync,omitempty"`
+}
+
+// catchWait is how long a power failure waits for each kind of sync.
+const catchWait = 700 * time.Millisecond
+
+// killInSync kills a node in the middle of a sync, if it makes one soon. It prefers a sync that extends a file, which
+// is rare in a log that is allocated in advance, and leaves a file that ends within a record.
+func killInSync(ctx context.Context, n node.Node, caught *atomic.Int64) error {
+	disked, ok := n.(node.FaultyDisk)
+	if !ok {
+		return errNoDisk
+	}
+	defer disked.FailDisk("")
+	for _, kind := range []node.DiskError{node.CatchGrowth, node.CatchSync} {
+		select {
+		case <-disked.FailDisk(kind):
+			caught.Add(1)
+			return n.Kill(ctx)
+		case <-time.After(catchWait):
+		case <-ctx.Done():
+		}
+	}
+	return n.Kill(ctx)
 }
 
 // loseUnsynced discards the unsynced writes of killed nodes. If tearSeed is not 0, a random subset of the pages
@@ -67,7 +120,7 @@ type powerSettings struct {
 }
 
 func randomPower(r *rand.Rand, variant string) (s powerSettings) {
-	if variant == tornVariant {
+	if variant != lostVariant {
 		s.Torn = 1 + uint64(r.Uint32())
 	}
 	return s

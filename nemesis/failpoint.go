@@ -77,7 +77,7 @@ var failpoints = newFamily(Family{
 // separate family because, unlike the other failpoint faults, it needs simulated disks.
 var failpointPower = newFamily(Family{
 	About:  "simulate a power failure at a failpoint in the server's code",
-	Shapes: power.Shapes,
+	Shapes: powerVariants,
 	Detail: checkPoint,
 	Aims:   anyNodes,
 	Deeds: fault.ActionKinds{"lose-power-at": nodeAction(fault.ActionKind{
@@ -94,7 +94,7 @@ var failpointPower = newFamily(Family{
 	})},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")
-	variant, sel = random.Or(r, variant, power.Shapes), random.Or(r, sel, anyNodes)
+	variant, sel = random.Or(r, variant, powerVariants), random.Or(r, sel, anyNodes)
 	settings := pointPowerSettings{randomPoint(r, v, crashVariant, detail), randomPower(r, variant)}
 	return nodeFault("failpoint-power", variant, sel, running(r, v, sel), "lose-power-at", settings)
 })

@@ -24,7 +24,7 @@ var lostNames = nodeFamily("lost-names", Family{
 }, func(*rand.Rand, string) any { return noSettings{} })
 
 func loseNames(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) (err error) {
-	if err := losePower(ctx, in, nodes, powerSettings{}); err != nil {
+	if err := losePower(ctx, in, nodes, outageSettings{}); err != nil {
 		return err
 	}
 	lost := make(map[string]int)

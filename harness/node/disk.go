@@ -63,6 +63,15 @@ const (
 	ShortWrite DiskError = "short-write"
 )
 
+// These values of DiskError fail nothing, but prepare a power failure. They block the next sync of records
+// that span sectors, until the error is healed or the process is killed. A torn power failure then keeps sectors of
+// that file, and not pages.
+const (
+	CatchSync DiskError = "catch-sync"
+	// CatchGrowth waits for a sync whose data also extends its file.
+	CatchGrowth DiskError = "catch-growth"
+)
+
 // Sparing returns an error that does not hit the n open files that were written most often. Under load, a server's log
 // would otherwise get every single error.
 func (e DiskError) Sparing(n int) DiskError {

@@ -40,7 +40,7 @@ type PastHasher interface {
 }
 
 // PartHasher is a target whose members replicate more than a [Hasher] covers, such as sessions or the member list.
-// These parts are compared at the end of a run.
+// These parts are compared at the end of a run, and whenever a fault pauses the clients.
 type PartHasher interface {
 	// HashParts returns a hash of each part of a member's own state, with its name in Part. Its Revision is an index at
 	// which all members must have the same hash. It fails if the member cannot tell that index now.

@@ -71,6 +71,9 @@ func TestAllActions(t *testing.T) {
 		if name == "pause-clients" { // it has no nodes and needs clients, so package cli tests it
 			continue
 		}
+		if name == "clear-alarms" { // it is meant to have no effect, so package nemesis tests it
+			continue
+		}
 		d, ok := sample[name]
 		require.True(t, ok, "%s: give the suite a deed to do", name)
 		t.Run(name, func(t *testing.T) { Test(t, kind, d) })

@@ -108,7 +108,8 @@ func searchSettings(r *rand.Rand, text string) map[string]string {
 	}
 	sometimes(6, "pre-vote", "false")
 	sometimes(4, "initial-election-tick-advance", "false")
-	if v.minor == 5 { // its patch releases differ in the remaining features
+	sometimes(2, "strict-reconfig-check", "false") // otherwise no member is added while another is away
+	if v.minor == 5 {                              // its patch releases differ in the remaining features
 		return tuning.Settings(r, small, flags)
 	}
 	sometimes(3, "compaction-sleep-interval", "1ms")

@@ -85,9 +85,7 @@ type Run struct {
 }
 
 const (
-	// candidates is how many seeds are compared for each run. With many more, rare settings would crowd out common ones.
-	candidates = 4
-	raceOneIn  = 10
+	raceOneIn = 10
 	// maxErrorsInARow ends a search whose runs cannot be set up. A single error may be an accident.
 	maxErrorsInARow = 3
 	// usualSlack is how long a run outlasts its load, until that has been measured.
@@ -104,6 +102,7 @@ type state struct {
 	replays  map[string]*ledger.Replay
 	this     ledger.Search
 	rand     *rand.Rand
+	sizes    sizes
 	raceArgs []string
 	// began is the start of the budget.
 	began time.Time
@@ -270,22 +269,6 @@ func (s *state) argsOf(seed uint64) []string {
 		args = append(args, "--fail-fast")
 	}
 	return args
-}
-
-// nextSeed returns the seed, of a few, whose settings have been tried least.
-func (s *state) nextSeed() (best uint64, err error) {
-	most := -1.0
-	for range candidates {
-		seed := uint64(s.rand.Uint32())
-		settings, err := s.Settings(append(s.argsOf(seed), s.Pin...))
-		if err != nil {
-			return 0, fmt.Errorf("seed %d: %w", seed, err)
-		}
-		if novelty := s.ledger.Novelty(settings); novelty > most {
-			best, most = seed, novelty
-		}
-	}
-	return best, nil
 }
 
 // learn enters a run into the ledger, plans the replay of its finding, and completes its description.

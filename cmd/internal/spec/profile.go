@@ -99,13 +99,12 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 }
 
 // search adds the target's own choices to the settings that swarm has for the same seed. It prefers three nodes, which
-// need the fewest faults to lose a quorum and the least CPU time.
+// need the fewest faults to lose a quorum and the least CPU time. Only five can change their members while one is away.
 func search(r *rand.Rand, system target.Entry) Settings {
 	chosen := swarm(r, system)
 	chosen["nemesis"] = "search"
-	if r.IntN(4) > 0 {
-		chosen["nodes"] = "3"
-	}
+	sizes := strings.Fields("3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 5 5 4 4 7")
+	chosen["nodes"] = sizes[r.IntN(len(sizes))]
 	if system.Search == nil {
 		return chosen
 	}

@@ -130,7 +130,11 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 		f.mu.Lock()
 		f.unsynced.age(now)
 		changed := !f.unsynced.idle()
-		pages, failed := f.unsynced.lose(f.below, func() bool { return torn != nil && torn.Float64() < share })
+		arrived := func() bool { return torn != nil && torn.Float64() < share }
+		if torn != nil && f.unsynced.inFlight {
+			arrived = interrupted(torn)
+		}
+		pages, failed := f.unsynced.lose(f.below, arrived)
 		f.mu.Unlock()
 		err = errors.Join(err, failed)
 		if changed {
@@ -140,6 +144,19 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 		}
 	}
 	return lost, err
+}
+
+// interrupted returns a function that says for each sector of an interrupted write, in order, whether it has arrived.
+// The first has, or else nothing would be torn. After a gap, the disk has either stopped or written out of order.
+func interrupted(r *rand.Rand) (arrived func() bool) {
+	inOrder := r.IntN(3) > 0
+	first, gap := true, false
+	return func() bool {
+		lost := !first && (gap && inOrder || r.IntN(2) == 0)
+		first = false
+		gap = gap || lost
+		return !lost
+	}
 }
 
 // OnSync sets a function that is called after every successful sync of a file, before the caller learns of it. It may

@@ -313,6 +313,21 @@ func TestSingleErrors(t *testing.T) {
 	require.Equal(t, "aaaaaaa", read(t, dir, "busy"), "other unsynced data stays")
 }
 
+func TestACaughtSyncWaitsForTheHeal(t *testing.T) {
+	d, dir := mount(t)
+	log := filepath.Join(dir, "log")
+	require.NoError(t, os.WriteFile(log, make([]byte, 1000), 0o600))
+	felt := d.Fail(node.CatchSync)
+	sync := exec.CommandContext(t.Context(), "sync", log) // the disk never delays its own process
+	require.NoError(t, sync.Start())
+	<-felt
+	d.Fail("")
+	require.NoError(t, sync.Wait())
+	lost, err := d.LoseUnsynced(nil)
+	require.NoError(t, err)
+	require.Zero(t, lost)
+}
+
 // O_SYNC makes only its own write durable, and that write can fail like a sync. So can the sync of a directory.
 func TestOtherWaysToSync(t *testing.T) {
 	d, dir := mount(t)

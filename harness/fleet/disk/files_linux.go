@@ -282,7 +282,8 @@ func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
 func (h *handle) fsync(ctx context.Context) syscall.Errno {
 	caller, _ := fuse.FromContext(ctx)
 	if caller == nil || !own(caller.Pid) {
-		if err := h.disk.pace.wait(func() bool { return caller != nil && dying(caller.Pid) }); err != nil {
+		killed := func() bool { return caller != nil && dying(caller.Pid) }
+		if err := cmp.Or(h.disk.pace.wait(killed), h.waitIfCaught(killed)); err != nil {
 			return syscall.EINTR
 		}
 	}
@@ -300,6 +301,36 @@ func (h *handle) fsync(ctx context.Context) syscall.Errno {
 	}
 	h.unsynced.sync()
 	return 0
+}
+
+// waitIfCaught blocks a sync that a power failure is waiting for.
+func (f *file) waitIfCaught(killed func() bool) error {
+	if !f.disk.refusal.catching() || !f.catch() {
+		return nil
+	}
+	for f.disk.refusal.catching() {
+		if killed() {
+			return errDying
+		}
+		time.Sleep(killCheckInterval)
+	}
+	return nil
+}
+
+// catch reports whether the file's unsynced writes are of the kind that is awaited, and then marks them as in flight.
+func (f *file) catch() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	tears, grows := f.unsynced.shape()
+	kinds := []node.DiskError{node.CatchSync}
+	if grows {
+		kinds = append(kinds, node.CatchGrowth)
+	}
+	if !tears || f.disk.refusal.strikes(f.id, kinds...) == 0 {
+		return false
+	}
+	f.unsynced.inFlight = true
+	return true
 }
 
 // syncFails returns the injected error of a sync, or 0. The caller holds the file's lock.

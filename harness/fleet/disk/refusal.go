@@ -39,6 +39,8 @@ var failures = map[node.DiskError]struct {
 	node.OneWriteFails: {syscall.EIO, true},
 	node.FullOnce:      {syscall.ENOSPC, true},
 	node.ShortWrite:    {syscall.ENOSPC, true},
+	node.CatchSync:     {syscall.EINTR, true}, // only a killed process gets it
+	node.CatchGrowth:   {syscall.EINTR, true},
 }
 
 // noFile stands for a directory, or a file that does not exist yet. It is never spared.
@@ -60,4 +62,11 @@ func (r *refusal) strikes(file identity, kinds ...node.DiskError) syscall.Errno 
 		close(r.felt)
 	}
 	return failures[r.of].errno
+}
+
+// catching reports whether a sync that was caught must still wait.
+func (r *refusal) catching() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.of == node.CatchSync || r.of == node.CatchGrowth
 }

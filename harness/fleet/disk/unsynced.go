@@ -13,6 +13,8 @@ import (
 const (
 	// pageSize is the unit in which a power failure loses data.
 	pageSize = 4096
+	// sectorSize is the unit that a disk writes as a whole. It matters only if the power fails in the middle of a write.
+	sectorSize = 512
 	// writtenBack is the age at which unsynced data counts as written by the kernel: Linux's default for
 	// vm.dirty_expire_centisecs.
 	writtenBack = 30 * time.Second
@@ -52,6 +54,8 @@ type unsynced struct {
 	kept    int // bytes
 	// failed is the content on the disk if a sync has failed, or nil.
 	failed *image
+	// inFlight says that a sync was writing the changes when its process was killed.
+	inFlight bool
 }
 
 // change is a write, or a change of the file's size.
@@ -181,6 +185,7 @@ func (u *unsynced) sync() {
 	}
 	clear(u.changes)
 	u.changes, u.kept = u.changes[:0], 0
+	u.inFlight = false
 }
 
 // fail is called when a sync fails, with the size of the file. Like sync, it forgets the changes, but it remembers
@@ -193,33 +198,59 @@ func (u *unsynced) fail(f io.ReaderAt, size int64) error {
 	return err
 }
 
+// shape reports whether the unsynced writes could tear a record: they span sectors, and unlike the pages of a database
+// do not all end with one. It also reports whether one of them has extended a file that was not empty.
+func (u *unsynced) shape() (tears, grows bool) {
+	first, spans, ragged := int64(-1), false, false
+	for _, c := range u.changes {
+		if c.durable || c.length == 0 {
+			continue
+		}
+		if first < 0 {
+			first = c.at / sectorSize
+		}
+		end := c.at + c.length
+		spans = spans || c.at/sectorSize != first || (end-1)/sectorSize != first
+		ragged = ragged || end%sectorSize != 0
+		grows = grows || c.size > 0 && end > c.size
+	}
+	return spans && ragged, grows
+}
+
 // idle reports whether there is nothing to lose.
 func (u *unsynced) idle() bool { return len(u.changes) == 0 && u.failed == nil }
 
 // lose undoes the changes, except on pages that reached the disk before the power failed, as reported by arrived.
-// Pages may have reached the disk in any order. It returns how many pages were lost.
+// Pages may have reached the disk in any order. It returns how many pages were lost. If the changes were in flight,
+// sectors take the place of pages.
 func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
+	unit := int64(pageSize)
+	if u.inFlight {
+		unit = sectorSize
+	}
 	// Step 1: save the pages that arrived, before the undo destroys them. Each has its latest content. The pages are
 	// sorted so that the same seed loses the same ones.
 	written := make(map[int64]bool)
 	for _, c := range u.changes {
-		for page := c.at / pageSize; !c.durable && c.length > 0 && page*pageSize < c.at+c.length; page++ {
+		for page := c.at / unit; !c.durable && c.length > 0 && page*unit < c.at+c.length; page++ {
 			written[page] = true
 		}
 	}
+	lost := make(map[int64]bool)
 	survivors := make(map[int64][]byte)
 	for _, page := range slices.Sorted(maps.Keys(written)) {
 		if !arrived() {
-			pages++
+			lost[page*unit/pageSize] = true
 			continue
 		}
-		content := make([]byte, pageSize)
-		n, err := f.ReadAt(content, page*pageSize)
+		content := make([]byte, unit)
+		n, err := f.ReadAt(content, page*unit)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
 		survivors[page] = content[:n]
 	}
+	pages = len(lost)
 	// Step 2: undo all changes. The newest goes first, so that each finds the file as it left it. Restoring the size
 	// removes appended bytes, and brings back the zeros that a resize did not log.
 	for _, c := range slices.Backward(u.changes) {
@@ -249,16 +280,16 @@ func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 	// Step 5: put back the pages that arrived. They are at least as new as any durable change, so none is lost.
 	// A page arrives whole. If the file ended inside it and that truncation was undone, the rest is zeros, as in the page
 	// cache, and not older data.
-	scratch := make([]byte, pageSize)
+	scratch := make([]byte, unit)
 	for page, content := range survivors {
-		n, err := f.ReadAt(scratch, page*pageSize)
+		n, err := f.ReadAt(scratch, page*unit)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return 0, err
 		}
 		if len(content) > 0 && len(content) < n {
 			content = append(content, make([]byte, n-len(content))...)
 		}
-		if _, err := f.WriteAt(content, page*pageSize); err != nil {
+		if _, err := f.WriteAt(content, page*unit); err != nil {
 			return 0, err
 		}
 	}

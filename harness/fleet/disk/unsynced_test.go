@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"io"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -125,6 +128,39 @@ func TestPagesGetToTheDiskInAnyOrder(t *testing.T) {
 	}
 	require.Greater(t, before, 1000)
 	require.Greater(t, after, 1000)
+}
+
+// A write in flight tears at sectors, and may leave a file that ends within it.
+func TestAWriteInFlightTearsAtSectors(t *testing.T) {
+	f, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	require.NoError(t, err)
+	defer f.Close()
+	var u unsynced
+	write := func(size, at, length int64) {
+		require.NoError(t, u.write(f, size, at, length, time.Now()))
+		_, err := f.WriteAt(bytes.Repeat([]byte{1}, int(length)), at)
+		require.NoError(t, err)
+	}
+	write(0, 0, pageSize)
+	tears, _ := u.shape()
+	require.False(t, tears, "a whole page is no record")
+	u.sync()
+	write(pageSize, pageSize, 100)
+	tears, _ = u.shape()
+	require.False(t, tears, "it is within a sector")
+	write(pageSize+100, pageSize+100, 3*sectorSize)
+	tears, grows := u.shape()
+	require.True(t, tears && grows)
+
+	u.inFlight = true
+	sector := 0
+	pages, err := u.lose(f, func() bool { sector++; return sector%2 == 1 })
+	require.NoError(t, err)
+	require.Equal(t, 1, pages)
+	left, err := os.ReadFile(f.Name())
+	require.NoError(t, err)
+	ones := bytes.Repeat([]byte{1}, sectorSize)
+	require.Equal(t, slices.Concat(ones, make([]byte, sectorSize), ones), left[pageSize:])
 }
 
 // Redis replaces a small file by one padded write and a truncation, and relies on never seeing a mixture.

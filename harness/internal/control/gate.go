@@ -35,3 +35,6 @@ func (g *Gate) Only() string {
 
 // Leave ends a call.
 func (g *Gate) Leave() { g.inside.Add(-1) }
+
+// Closed reports whether a fault has paused the calls.
+func (g *Gate) Closed() bool { return g.closed.Load() > 0 }

@@ -53,7 +53,8 @@ func recordHashes(r Recorder, hashes []nodeHash) {
 }
 
 // Comparer compares the states of members during the run: before and after every heal, and every few seconds. Two
-// members may diverge during a partition, and a snapshot may make them equal again before the end.
+// members may diverge during a partition, and a snapshot may make them equal again before the end. State
+// that has no history is compared whenever a fault pauses the clients.
 type Comparer struct {
 	cluster   *control.Cluster
 	record    Recorder
@@ -76,24 +77,61 @@ func (c *Comparer) Request() {
 	}
 }
 
-// Loop compares until ctx ends, if the target is a [target.PastHasher].
+// Loop compares until ctx ends, if the target is a [target.PastHasher] or a [target.PartHasher].
 func (c *Comparer) Loop(ctx context.Context) {
-	hasher, ok := c.cluster.Target.(target.PastHasher)
-	if !ok || !hasher.HashesPast() {
+	past, hashesPast := c.cluster.Target.(target.PastHasher)
+	hashesPast = hashesPast && past.HashesPast()
+	parts, hashesParts := c.cluster.Target.(target.PartHasher)
+	if !hashesPast && !hashesParts {
 		return
 	}
 	tick := time.NewTicker(compareInterval)
 	defer tick.Stop()
+	poll := time.NewTicker(control.PollInterval)
+	defer poll.Stop()
+	compared := false // in this pause of the clients, and since the last heal
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-poll.C:
+			compared = hashesParts && c.cluster.Calls.Closed() && (compared || c.compareAtRest(ctx, parts))
+			continue
 		case <-c.requested:
+			compared = false
 			tick.Reset(compareInterval)
 		case <-tick.C:
 		}
-		c.compare(ctx, hasher)
+		if hashesPast {
+			c.compare(ctx, past)
+		}
 	}
+}
+
+// compareAtRest records the hashes of the members' current states, and reports whether it could. It requires that all
+// nodes are members, and are at the same indices: one that is catching up may not report its state and its index as one.
+func (c *Comparer) compareAtRest(ctx context.Context, hasher target.PartHasher) bool {
+	members := c.cluster.Members()
+	if len(members) < 2 || len(c.cluster.Up()) < len(members) || len(c.cluster.Replaced()) > 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	defer cancel()
+	round, alike := askParts(ctx, hasher, c.cluster, members)
+	if alike < len(members) {
+		return false
+	}
+	recordHashes(c.record, round)
+
+	if hasher, ok := hasher.(target.Hasher); ok {
+		hashes := askHashes(ctx, hasher, c.cluster, members, 0)
+		moved := slices.ContainsFunc(hashes, func(h nodeHash) bool { return h.Revision != hashes[0].Revision })
+		if moved || len(hashes) < len(members) {
+			return false
+		}
+		recordHashes(c.record, hashes)
+	}
+	return true
 }
 
 // compare records the hashes of the members at the newest revision that all of them have. If two differ, it bisects for

@@ -81,28 +81,34 @@ func finalParts(ctx context.Context, hasher target.PartHasher, cluster *control.
 	defer cancel()
 	members := cluster.Members()
 	for most := 0; ; {
-		var round []nodeHash
-		alike := make(map[string]int) // members, by their indices
-		for _, name := range members {
-			hashes, err := hasher.HashParts(ctx, cluster.Node(name))
-			if err != nil {
-				continue // the checker says which parts were compared
-			}
-			var indices []byte
-			for _, h := range hashes {
-				round, indices = append(round, nodeHash{name, h}), binary.AppendUvarint(indices, h.Revision)
-			}
-			alike[string(indices)]++
-		}
-		for _, n := range alike {
-			if n > most {
-				best, most = round, n
-			}
+		if round, alike := askParts(ctx, hasher, cluster, members); alike > most {
+			best, most = round, alike
 		}
 		if most == len(members) || !wait.Sleep(ctx, control.PollInterval) {
 			return best
 		}
 	}
+}
+
+// askParts returns the hashes of the members that answer, and the size of the largest group with the same indices.
+func askParts(
+	ctx context.Context, hasher target.PartHasher, cluster *control.Cluster, members []string,
+) (round []nodeHash, most int) {
+	alike := make(map[string]int) // members, by their indices
+	for _, name := range members {
+		hashes, err := hasher.HashParts(ctx, cluster.Node(name))
+		if err != nil {
+			continue // the checker says which parts were compared
+		}
+		var indices []byte
+		for _, h := range hashes {
+			round = append(round, nodeHash{name, h})
+			indices = binary.AppendUvarint(indices, h.Revision)
+		}
+		alike[string(indices)]++
+		most = max(most, alike[string(indices)])
+	}
+	return round, most
 }
 
 // RecordUpgrade records how far a rolling upgrade has come. It gives the cluster time to adopt the new version.

@@ -23,6 +23,11 @@ const (
 	laggards    = "laggards"
 	pivot       = "pivot"
 	leadersSide = "leaders-side"
+
+	// A scenario assigns these itself.
+	few      = "few"      // followers that are a minority of any size
+	replaced = "replaced" // a member that is replaced
+	witness  = "witness"  // a member that is not
 )
 
 // withoutLeader returns the target selector that describes a role if no leader is known.
@@ -61,4 +66,32 @@ func assignRoles(r *rand.Rand, v fault.View) roles {
 func (of roles) elect(v fault.View) {
 	of[leader] = v.Leaders[:1]
 	of[voters] = selector.Without(v.Nodes, slices.Concat(of[leader], of[oldLeader]))
+}
+
+// assignFew gives the role few to as many followers as the cluster can spare beyond a reserve, or to fewer. Each number
+// is equally likely: with the most, every other member is needed, and with fewer, the others can leave one behind.
+func assignFew(reserve int) step {
+	return func(p *play, r *rand.Rand, _ fault.View) (fault.Move, bool) {
+		spare := p.roles[laggards]
+		p.roles[few] = spare[:1+r.IntN(max(1, len(spare)-reserve))]
+		return fault.Move{}, true
+	}
+}
+
+// assignOne gives a role to one node that has none of some other roles, or to none if there is no such node.
+func assignOne(role string, except ...string) step {
+	return func(p *play, r *rand.Rand, _ fault.View) (fault.Move, bool) {
+		free := p.roles.without(all, except...)
+		p.roles[role] = random.Shuffled(r, free)[:min(1, len(free))]
+		return fault.Move{}, true
+	}
+}
+
+// without returns the nodes of a role that have none of some other roles.
+func (of roles) without(role string, others ...string) []string {
+	nodes := of[role]
+	for _, other := range others {
+		nodes = selector.Without(nodes, of[other])
+	}
+	return nodes
 }

@@ -30,6 +30,8 @@ type candidate struct {
 	leaderless int
 	// crashes says that it has no faults other than crashes.
 	crashes bool
+	// whole says that it must not be cut short, because it has faults whose heal needs certain members.
+	whole bool
 }
 
 // candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time. With

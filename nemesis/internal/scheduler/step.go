@@ -89,8 +89,15 @@ func changing(v fault.View) bool {
 
 // begin starts a fault without waiting for its confirmation. It skips a fault that is impossible or unobservable.
 func begin(a action, role string) step {
+	return beginAs(a, role, func(p *play, r *rand.Rand, v fault.View) *fault.Fault {
+		return a.fault(p.Catalogue, r, v, p.roles[role])
+	})
+}
+
+// beginAs is like begin, for a special form of the action's fault.
+func beginAs(a action, role string, choose func(*play, *rand.Rand, fault.View) *fault.Fault) step {
 	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-		f := a.fault(p.Catalogue, r, v, p.roles[role])
+		f := choose(p, r, v)
 		if f == nil || !p.supports(v, f.Family) || p.races(v, f) || !p.observable(v, f) {
 			return fault.Move{Wait: pollInterval}, !changing(v)
 		}

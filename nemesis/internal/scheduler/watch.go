@@ -63,7 +63,7 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 			return
 		}
 		next = w.candidate.scenario
-		if v.MajorityServes && len(v.Nodes) >= minNodes && r.IntN(cutShortOneIn) == 0 {
+		if v.MajorityServes && len(v.Nodes) >= minNodes && !w.candidate.whole && r.IntN(cutShortOneIn) == 0 {
 			next = cutShort(next)
 		}
 	default:
@@ -134,6 +134,7 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		}
 		if w.search {
 			w.candidates = append(w.candidates, operationCandidates(w.swarm.Catalogue, v)...)
+			w.candidates = append(w.candidates, stateCandidates(w.swarm.withExplicit(), v)...)
 		}
 		for i := range w.candidates {
 			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))

@@ -1,0 +1,67 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+const (
+	// sampled is how many seeds are looked at for each run, to find some with the cluster size that is due.
+	sampled = 16
+	// candidates is how many of those are compared. With many more, rare settings would crowd out common ones.
+	candidates = 4
+)
+
+// A candidate is a seed, and the settings that it gives.
+type candidate struct {
+	seed     uint64
+	settings map[string]string
+}
+
+// size is empty if the user has chosen the size of the cluster.
+func (c candidate) size() string { return c.settings["nodes"] }
+
+// sizes gives each cluster size the share of runs that the profile intends. A search has too few runs to leave that to
+// chance.
+type sizes struct {
+	offered, run map[string]int // seeds and runs, by size
+	seeds, runs  int
+}
+
+// next returns those of the candidates whose size is furthest behind its share, and counts a run of that size.
+func (s *sizes) next(all []candidate) []candidate {
+	if s.offered == nil {
+		s.offered = map[string]int{}
+		s.run = map[string]int{}
+	}
+	for _, c := range all {
+		s.offered[c.size()]++
+	}
+	s.seeds += len(all)
+	s.runs++
+	owed := func(c candidate) float64 {
+		return float64(s.runs*s.offered[c.size()])/float64(s.seeds) - float64(s.run[c.size()])
+	}
+	due := slices.MaxFunc(all, func(a, b candidate) int { return cmp.Compare(owed(a), owed(b)) }).size()
+	s.run[due]++
+	return slices.DeleteFunc(all, func(c candidate) bool { return c.size() != due })
+}
+
+// nextSeed returns the seed, of a few with the size that is due, whose settings have been tried least.
+func (s *state) nextSeed() (uint64, error) {
+	var all []candidate
+	for range sampled {
+		seed := uint64(s.rand.Uint32())
+		settings, err := s.Settings(append(s.argsOf(seed), s.Pin...))
+		if err != nil {
+			return 0, fmt.Errorf("seed %d: %w", seed, err)
+		}
+		all = append(all, candidate{seed, settings})
+	}
+	due := s.sizes.next(all)
+	best := slices.MaxFunc(due[:min(candidates, len(due))], func(a, b candidate) int {
+		return cmp.Compare(s.ledger.Novelty(a.settings), s.ledger.Novelty(b.settings))
+	})
+	return best.seed, nil
+}

@@ -1,0 +1,243 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+)
+
+// twoSpare is the size of the smallest cluster that can replace a member while another is away.
+const twoSpare = 5
+
+// stateCandidates returns the scenarios of a search that prepare a state which load and single faults do not reach.
+func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
+	add := func(possible bool, weight float64, s scenario) {
+		if possible {
+			parts = append(parts, candidate{scenario: s, weight: weight, whole: true})
+		}
+	}
+	cuts, kills, replaces := c.supports(v, "partition"), c.supports(v, "kill"), c.supports(v, "replace")
+	large := len(v.Nodes) >= twoSpare
+	add(cuts && kills, 12, absence{snapshots: v.LogKept > 0, members: large && replaces}.scenario)
+	add(kills, 10, crashAtRest)
+	add(c.supports(v, "power"), 10, tornWrites)
+	add(len(c.singleErrors(v)) > 0, 10, errorsAmidOperations)
+	add(c.supports(v, "hold-connection") && v.LogKept > 0, 8, lostAppends)
+	add(replaces, 12, replacements)
+	add(replaces && cuts && c.supports(v, "delay"), 8, unheardPromotion)
+	add(replaces && cuts && large && c.supports(v, "pause"), 30, staleLeaderAndNewcomer) // few runs are large enough
+	return parts
+}
+
+// absence changes every kind of replicated state while a minority is away, and compares the members when it is back.
+// The load changes keys, leases and permissions. The minority catches up from the log or from a snapshot, and may then
+// restart from what that has left on its disks (Raft §7).
+type absence struct {
+	snapshots bool // the log is short enough
+	members   bool // the cluster is large enough to change them too
+}
+
+func (a absence) scenario(r *rand.Rand) []step {
+	away := random.OneOf(r, cutAway, cutAway, crash, suspend)
+	steps := []step{assignFew(0)}
+	changesMembers := a.members && r.IntN(2) == 0
+	if changesMembers {
+		steps = []step{assignFew(1), assignOne(replaced, few, leader)}
+	}
+	// An alarm stops the writes. One ends at the beginning of the absence, and another begins at its end.
+	steps = slices.Concat(steps, maybe(r, begin(alarm, leader), awaitEffect),
+		[]step{begin(away, few), awaitEffect, heal(alarm, leader), awaitEffect, awaitWrite})
+	if changesMembers { // a server may refuse the newcomer until the minority is back
+		steps = append(steps, launch(replace, replaced), awaitSettled(replaced, longestJoin), release(replace, replaced),
+			awaitSettled(replaced, longestStart))
+	}
+	if a.snapshots && r.IntN(3) > 0 {
+		steps = append(steps, fillSegment(few), awaitTrimmed)
+	}
+	steps = slices.Concat(steps,
+		maybe(r, once(begin(compact, leader), compact, leader)...), maybe(r, begin(alarm, leader), awaitEffect),
+		[]step{heal(away, few), surface(), awaitEffect, begin(idle, all), awaitRest()})
+	return slices.Concat(steps, maybe(r, append(restart(few), awaitRest())...))
+}
+
+// crashAtRest restarts members of an idle cluster whose last entries change nothing. Under load, the next write would
+// repair whatever such entries fail to store.
+func crashAtRest(r *rand.Rand) []step {
+	steps := []step{assignFew(0), begin(idle, all), awaitRest()}
+	for _, a := range random.Shuffled(r, []action{compact, defragment, checkpoint, largeEntry, handOver})[:r.IntN(3)] {
+		steps = append(append(steps, once(begin(a, leader), a, leader)...), awaitLeader, assignFew(0))
+	}
+	if r.IntN(4) > 0 {
+		steps = append(steps, once(beginVariant(alarm, leader, "quota", "clear"), alarm, leader)...)
+	}
+	return slices.Concat(steps, []step{wait(r, 0.5, 3)}, restart(random.OneOf(r, few, all)), []step{awaitRest()})
+}
+
+// tornWrites cuts the power while members write to their disks, so that they must repair their logs (Pillai et al.,
+// OSDI 2014).
+func tornWrites(r *rand.Rand) (steps []step) {
+	for range 2 + r.IntN(2) {
+		hit := random.OneOf(r, few, few, leader, all)
+		steps = append(steps, assignFew(0), beginVariant(crash, hit, "power", "mid-sync"))
+		if hit == few { // a large record has many places to tear
+			steps = append(steps, maybe(r, sleep(r, 0.1, 0.3), begin(largeEntry, leader))...)
+		}
+		steps = append(steps, healAll, awaitUp(hit), awaitService, awaitLeader)
+	}
+	return steps
+}
+
+// errorsAmidOperations gives a member one error while it serves, and mostly while it does something else too. Only
+// after the probe does it restart, from what its error handler has left on the disk.
+func errorsAmidOperations(r *rand.Rand) []step {
+	hit := random.OneOf(r, leader, follower)
+	var before, meanwhile []step
+	switch r.IntN(4) {
+	case 0: // the load alone
+	case 1: // the transfer of a snapshot, from or to the member
+		before = trim(follower)(r)
+		meanwhile = []step{heal(cutAway, follower), awaitLogged(history.ToldInstalledSnapshot, follower)}
+	default:
+		before = maybe(r, begin(idle, all), awaitEffect)
+		for _, a := range random.Shuffled(r, []action{compact, defragment, checkpoint, largeEntry})[:2] {
+			meanwhile = append(meanwhile, once(begin(a, hit), a, hit)...)
+		}
+		meanwhile = append(meanwhile, heal(idle, all))
+	}
+	return slices.Concat(before, []step{launch(oneError, hit), sleep(r, 0.1, 0.3)}, meanwhile,
+		[]step{surface(), awaitEffect, wait(r, 1, 2), healAll, awaitUp(all), probe}, maybe(r, restart(hit)...))
+}
+
+// lostAppends keeps a follower's entries back until it gives up their connection, while heartbeats pass. The leader
+// then believes that the follower has entries that were lost, and may have discarded them (Raft §5.3, §7).
+func lostAppends(r *rand.Rand) (steps []step) {
+	holdEntries := func(p *play, _ *rand.Rand, _ fault.View) *fault.Fault {
+		with, _ := json.Marshal(map[string]int{"rank": 1}) // cannot fail
+		links := []node.Link{{From: p.roles[leader][0], To: p.roles[follower][0]}}
+		return &fault.Fault{
+			Family: "hold-connection", Shape: "busiest", Nodes: p.roles[follower],
+			Deeds: []fault.Action{{Kind: "hold-connection", Links: links, With: with}},
+		}
+	}
+	for range 2 {
+		steps = append(steps, beginAs(holdOne, follower, holdEntries), awaitEffect,
+			wait(r, 2*connectionTimeouts, 3*connectionTimeouts), heal(holdOne, follower), awaitWrite, awaitLeader)
+	}
+	return steps
+}
+
+// replacements replaces members several times, mostly while the clients are idle, so that no snapshot comes between
+// the changes. A member that has seen them all replays them at a restart, and then leads (Ongaro's thesis 4.1).
+func replacements(r *rand.Rand) []step {
+	const previous = "previous"
+	steps := []step{assignOne(witness, leader), assignOne(previous, witness), assignOne(replaced, witness, previous)}
+	if r.IntN(4) > 0 {
+		steps = append(steps, begin(idle, all), awaitRest())
+	}
+	swap := func(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
+		p.roles[replaced], p.roles[previous] = p.roles[previous], p.roles[replaced]
+		return fault.Move{}, true
+	}
+	for range 3 + r.IntN(4)/3 {
+		steps = slices.Concat(steps, once(begin(replace, replaced), replace, replaced), []step{swap})
+	}
+	return slices.Concat(steps, restart(witness),
+		[]step{awaitRest(), heal(idle, all), recast, transfer(witness), awaitHandOver, surface()})
+}
+
+// unheardPromotion removes the leader when a new member has just become a voter, and has not heard of that yet. The
+// others need its vote (Ongaro's thesis 4.1).
+func unheardPromotion(r *rand.Rand) []step {
+	return []step{
+		launch(replace, follower), awaitSettled(follower, longestJoin), begin(slowIn, follower), awaitEffect,
+		release(replace, follower), awaitSettled(follower, longestJoin),
+		sleep(r, 0.1, 0.2), // the others must have heard of it
+		begin(cutAway, leadersSide), heal(slowIn, follower), probe, healAll, surface(),
+	}
+}
+
+// staleLeaderAndNewcomer replaces a member while the leader is paused. The old leader then reaches the newcomer at the
+// address of its predecessor, before the new leader does (Ongaro's thesis 4.2.3).
+func staleLeaderAndNewcomer(r *rand.Rand) []step {
+	return []step{
+		begin(suspend, oldLeader), beginCut(oldLeader, func(of roles) []string { return of.without(followers, follower) }),
+		launch(replace, follower), awaitElection, awaitSettled(follower, longestJoin),
+		beginCut(follower, func(of roles) []string { return of[leader] }), awaitEffect,
+		release(replace, follower), awaitSettled(follower, longestStart+time.Second),
+		heal(suspend, oldLeader), wait(r, 2, 4), healAll, surface(),
+	}
+}
+
+// once returns the steps that begin a fault and heal it as soon as it has taken effect.
+func once(start step, a action, role string) []step { return []step{start, heal(a, role), awaitEffect} }
+
+// restart crashes the nodes of a role, and waits until they are back.
+func restart(role string) []step { return append(once(begin(crash, role), crash, role), awaitUp(role)) }
+
+// beginVariant is like begin, for a variant of a family that the action does not choose by itself.
+func beginVariant(a action, role, family, variant string) step {
+	return beginAs(a, role, func(p *play, r *rand.Rand, v fault.View) *fault.Fault {
+		if !p.supports(v, family) {
+			return nil
+		}
+		return p.Families[family].New(variant, strings.Join(p.roles[role], selector.Separator)).Next(r, v)
+	})
+}
+
+// beginCut cuts the nodes of a role off from some others.
+func beginCut(role string, from func(roles) []string) step {
+	return beginAs(cutAway, role, func(p *play, _ *rand.Rand, _ fault.View) *fault.Fault {
+		nodes := p.roles[role]
+		links := selector.Between(nodes, selector.Without(from(p.roles), nodes))
+		if len(links) == 0 {
+			return nil
+		}
+		return &fault.Fault{Family: "partition", Nodes: nodes, Deeds: []fault.Action{{Kind: "cut", Links: links}}}
+	})
+}
+
+// longestJoin is how long a step waits for a member to be removed, or to become a voter again.
+const longestJoin = 6 * time.Second
+
+// awaitSettled waits until the replacement of a role, which is in the background, is neither being injected nor healed.
+func awaitSettled(role string, limit time.Duration) step {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		f, ok := p.inBackground(replace, role)
+		left := p.began.Elapsed + limit - v.Elapsed
+		if !ok || !f.Changing || left <= 0 {
+			return fault.Move{}, true
+		}
+		return fault.Move{Wait: left}, false
+	}
+}
+
+const (
+	// restTime is enough for the harness to compare the members of an idle cluster.
+	restTime = 400 * time.Millisecond
+	// longestRest limits the wait for members that catch up, and for leases that expire.
+	longestRest = 3 * time.Second
+)
+
+// awaitRest waits until all members have stayed at the same index for a while.
+func awaitRest() step {
+	var index uint64
+	var since time.Duration
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		since = max(since, p.began.Elapsed)
+		for _, n := range v.Nodes {
+			if s, ok := v.Statuses[n]; !ok || s.Applied != index {
+				index = s.Applied
+				since = v.Elapsed
+			}
+		}
+		return fault.Move{Wait: restTime / 4}, v.Elapsed >= min(since+restTime, p.began.Elapsed+longestRest)
+	}
+}
