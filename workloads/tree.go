@@ -189,6 +189,11 @@ func (g *treeGenerator) request() kvtree.Request {
 		return single(kvtree.Delete, kvtree.DeleteCAS, kvtree.DeleteTree)
 	case n < 68:
 		return single(kvtree.CreateSession, kvtree.CreateSession, kvtree.DestroySession)
+	case n < 72 && len(g.known.Entries) > 0:
+		// A store treats a write that changes nothing specially, and few other requests make one.
+		e := anyOf(g.r, g.known.Entries...)
+		op := kvtree.Op{Verb: kvtree.Set, Key: e.Key, Value: e.Value, Flags: e.Flags}
+		return kvtree.Request{Txn: g.r.IntN(4) > 0, Ops: []kvtree.Op{op}}
 	case n < 98:
 		r := kvtree.Request{Txn: true}
 		for range 1 + g.r.IntN(3) {

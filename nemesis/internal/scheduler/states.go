@@ -156,11 +156,17 @@ func replacements(r *rand.Rand) []step {
 // unheardPromotion removes the leader when a new member has just become a voter, and has not heard of that yet. The
 // others need its vote (Ongaro's thesis 4.1).
 func unheardPromotion(r *rand.Rand) []step {
+	removeLeader := func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+		if _, joining := p.inBackground(replace, follower); joining { // some servers promote no member that lags
+			return fault.Move{}, true
+		}
+		return begin(cutAway, leadersSide)(p, r, v)
+	}
 	return []step{
 		launch(replace, follower), awaitSettled(follower, longestJoin), begin(slowIn, follower), awaitEffect,
 		release(replace, follower), awaitSettled(follower, longestJoin),
 		sleep(r, 0.1, 0.2), // the others must have heard of it
-		begin(cutAway, leadersSide), heal(slowIn, follower), probe, healAll, surface(),
+		removeLeader, heal(slowIn, follower), probe, healAll, surface(),
 	}
 }
 
@@ -205,7 +211,7 @@ func beginCut(role string, from func(roles) []string) step {
 }
 
 // longestJoin is how long a step waits for a member to be removed, or to become a voter again.
-const longestJoin = 6 * time.Second
+const longestJoin = 5 * time.Second
 
 // awaitSettled waits until the replacement of a role, which is in the background, is neither being injected nor healed.
 func awaitSettled(role string, limit time.Duration) step {
@@ -224,17 +230,19 @@ const (
 	restTime = 400 * time.Millisecond
 	// longestRest limits the wait for members that catch up, and for leases that expire.
 	longestRest = 3 * time.Second
+	// trickle is how many entries a server may append by itself in restTime.
+	trickle = 8
 )
 
-// awaitRest waits until all members have stayed at the same index for a while.
+// awaitRest waits until all members have stayed at about the same index for a while.
 func awaitRest() step {
 	var index uint64
 	var since time.Duration
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		since = max(since, p.began.Elapsed)
 		for _, n := range v.Nodes {
-			if s, ok := v.Statuses[n]; !ok || s.Applied != index {
-				index = s.Applied
+			if s, ok := v.Statuses[n]; !ok || s.Applied > index+trickle || s.Applied+trickle < index {
+				index = max(index, s.Applied)
 				since = v.Elapsed
 			}
 		}
