@@ -56,21 +56,19 @@ func limitsOf(p *Plan) string {
 }
 
 func TestSearchExtendsSwarm(t *testing.T) {
-	three := 0
-	for seed := range uint64(100) {
+	sizes := map[string]int{}
+	for seed := range uint64(1000) {
 		base, more := Profiles["swarm"].Settings(seed, etcd.Entry()), Profiles[ProfileSearch].Settings(seed, etcd.Entry())
 		require.NotContains(t, base, "limits")
 		require.True(t, strings.HasPrefix(more["target-flag"], base["target-flag"]))
-		if more["nodes"] == "3" {
-			three++
-		}
+		sizes[more["nodes"]]++
 		for _, name := range []string{"nodes", "auth", "limits", "nemesis", "target-flag"} {
 			delete(base, name)
 			delete(more, name)
 		}
 		require.Equal(t, base, more)
 	}
-	require.InDelta(t, 75, three, 10)
+	require.InDeltaMapValues(t, map[string]int{"1": 125, "3": 437, "4": 88, "5": 306, "7": 44}, sizes, 40)
 }
 
 // The servers get the randomized limits, and the recorded flags give them the same settings again.

@@ -109,7 +109,7 @@ func (c *Comparer) Loop(ctx context.Context) {
 }
 
 // compareAtRest records the hashes of the members' current states, and reports whether it could. It requires that all
-// nodes are members, and are at the same indices: one that is catching up may not report its state and its index as one.
+// nodes are members, and are at the same indices: one that catches up may report a state of another index.
 func (c *Comparer) compareAtRest(ctx context.Context, hasher target.PartHasher) bool {
 	members := c.cluster.Members()
 	if len(members) < 2 || len(c.cluster.Up()) < len(members) || len(c.cluster.Replaced()) > 0 {
