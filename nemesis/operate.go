@@ -86,7 +86,7 @@ func operate(ctx context.Context, in *fault.Injection, call capability.Name, nod
 		request = func(ctx context.Context, n node.Node) error { return mover.MoveLeaderTo(ctx, n, in.Member(to)) }
 	}
 	timeout := operationTimeout
-	if call == capability.LargeEntry || call == capability.MoveLeader { // they are quick, or hang for lack of a quorum
+	if call != capability.Defragment && call != capability.SaveSnapshot { // the others are quick, or lack a quorum
 		timeout = quorumTimeout
 	}
 	if to != "" { // the receiver may be unable to take over

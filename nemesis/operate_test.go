@@ -1,6 +1,8 @@
 package nemesis
 
 import (
+	"context"
+	"errors"
 	"io"
 	"testing"
 	"testing/synctest"
@@ -32,5 +34,32 @@ func TestUnacknowledgedOperations(t *testing.T) {
 		in, d := c.NewInjection(), fault.Action{Kind: "snapshot", Nodes: []string{"n3", "n1"}}
 		require.NoError(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d), "n1 did it")
 		require.False(t, in.DidNothing())
+	})
+}
+
+// failingMover is a target whose transfers begin and time out.
+type failingMover struct {
+	*harnesstest.Fake
+	receiver *string
+}
+
+func (m failingMover) MoveLeaderTo(_ context.Context, _ node.Node, to node.Member) error {
+	*m.receiver = to.Name
+	return errors.New("leadership transfer timeout")
+}
+
+func TestATransferThatBeganAndFailedWasTried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mover := failingMover{harnesstest.New(harnesstest.Mistakes{}), new("")}
+		c := cluster.New(mover, mover.Fake, node.Names(3), func(string) {})
+		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+		defer func() { require.NoError(t, c.Close()) }()
+		in, d := c.NewInjection(), fault.Action{Kind: "move-leader", Nodes: []string{"n1"}, With: []byte(`{"to":"n3"}`)}
+		require.NoError(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d))
+		require.Equal(t, "n3", *mover.receiver)
+		require.False(t, in.DidNothing())
+
+		in, d.With = c.NewInjection(), []byte(`{"to":"n9"}`)
+		require.ErrorContains(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d), "not a member")
 	})
 }

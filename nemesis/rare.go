@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -50,24 +51,26 @@ func (c *pointChooser) choose(points []failpoint.Point, s freezeSettings, patien
 
 	wanted := c.leastTried(r, points, s)
 	t := trapAt(s, wanted)
-	if t.Inside == "" {
+	// A trace slows the server down, but an operation does not take the same path each time.
+	const wellKnown, traceOneIn = 8, 3
+	passed := c.tried[scheduler.Base(s.During)]
+	if len(wanted) == 0 || len(passed) < wellKnown || r.IntN(traceOneIn) == 0 {
+		t.Trace = patience + scheduler.LongestHold
+	}
+	if t.InsideFor == 0 {
 		return t
 	}
-	// An operation that recurs, or begins late, is caught elsewhere if it does not pass the wanted failpoints.
-	// A trap that explores arms new failpoints first, and most of all those that seldom run, as the operation's own do.
-	seldom, passed := rare(points), c.tried[scheduler.Base(s.During)]
+
+	// A trap that explores arms new failpoints first. An operation that recurs, or begins late, is caught at any of the
+	// others if it passes none of the first.
+	seldom := rare(points)
 	for _, p := range points {
 		switch {
-		case len(wanted) == 0 && passed[p.Name] == nil && (slices.Contains(seldom, p) || r.IntN(2) == 0):
+		case len(wanted) == 0 && passed[p.Name] == nil && r.Float64() < c.ownness(p, seldom):
 			t.After[p.Name] = 0
 		case !slices.Contains(wanted, p.Name):
 			t.After[p.Name] = patience * 2 / 3
 		}
-	}
-	// A trace slows the server down, but an operation does not take the same path each time.
-	const wellKnown, traceOneIn = 8, 3
-	if len(wanted) == 0 || len(passed) < wellKnown || r.IntN(traceOneIn) == 0 {
-		t.Trace = patience + scheduler.LongestHold
 	}
 	return t
 }
@@ -75,12 +78,12 @@ func (c *pointChooser) choose(points []failpoint.Point, s freezeSettings, patien
 // trapAt returns a trap that catches a goroutine at some failpoints, if it is inside the operation. A failpoint that
 // the target names as a part of the operation needs no look at the stack.
 func trapAt(s freezeSettings, names []string) placedTrap {
-	t := placedTrap{Trap: failpoint.Trap{After: map[string]time.Duration{}, Hold: true, Fail: s.Fail}, wanted: names}
+	t := placedTrap{wanted: names}
+	t.Trap = failpoint.Trap{After: map[string]time.Duration{}, Inside: s.Inside, Hold: true, Fail: s.Fail}
 	for _, name := range names {
 		t.After[name] = 0
 	}
 	if s.Inside != "" && (len(names) == 0 || !s.names(names[0])) {
-		t.Inside = s.Inside
 		t.InsideFor = forever
 	}
 	return t
@@ -100,15 +103,16 @@ func (c *pointChooser) leastTried(r *rand.Rand, points []failpoint.Point, s free
 		known = changed
 	}
 
+	// An operation goes through several packages. One that takes many locks must not get all the holds.
+	inPackage := map[string]float64{}
+	for _, p := range known {
+		inPackage[path.Dir(p.Source)]++
+	}
 	seldom := rare(points)
 	effort := map[string]float64{}
 	for _, p := range known {
-		// Code that only this operation runs says more about it than a lock that every call takes.
-		weight := 1.0
-		if slices.Contains(seldom, p) {
-			weight = 3
-		}
-		if byAuthors(p) {
+		weight := c.ownness(p, seldom) / inPackage[path.Dir(p.Source)]
+		if byAuthors(p) && !s.names(p.Name) { // named ones have a head start, because they are known without a trace
 			weight *= 2
 		}
 		effort[p.Name] = (c.tried.effort(s, p.Name) + r.ExpFloat64()) / weight
@@ -120,6 +124,21 @@ func (c *pointChooser) leastTried(r *rand.Rand, points []failpoint.Point, s free
 	hedge := 1 + r.IntN(2)
 	names = names[:min(len(names), hedge)]
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return s.names(name) != s.names(names[0]) })
+}
+
+// ownness rates, up to 1, how likely a failpoint is in the code of one operation. That says more about the operation
+// than a lock that every call takes.
+func (c *pointChooser) ownness(p failpoint.Point, seldom []failpoint.Point) float64 {
+	sharers := 0
+	for operation, points := range c.tried {
+		if points[p.Name] != nil && operation == scheduler.Base(operation) {
+			sharers++
+		}
+	}
+	if !slices.Contains(seldom, p) {
+		sharers += 3
+	}
+	return 1 / float64(max(1, sharers))
 }
 
 // guess returns failpoints for an operation whose functions are unknown: some that the process seldom passes.

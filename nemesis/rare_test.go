@@ -100,7 +100,7 @@ func TestOnlyANamedFailpointNeedsNoMatchingStack(t *testing.T) {
 	c, unfiltered := newPointChooser(Tried{"compact": {"s.a": {}}}), 0
 	for seed := range uint64(50) {
 		trap := c.choose(points, freezeSettings{During: "compact", Inside: "compact|beforesave", Draw: seed}, time.Second)
-		if trap.Inside == "" {
+		if trap.InsideFor == 0 {
 			unfiltered++
 			require.Equal(t, map[string]time.Duration{"beforeSave": 0}, trap.After)
 		}

@@ -71,6 +71,7 @@ const LongestHold = 12 * time.Second
 const (
 	crashName   = "crash"
 	receiveName = "receive-snapshot"
+	returnName  = "return-leadership"
 	// ErrorName fails the next disk call or connection of the subject, and failName the failpoint at which it is held.
 	ErrorName = "error"
 	failName  = "failpoint-error"
@@ -92,12 +93,12 @@ var operations = withImpairedPeers([]operation{
 	},
 	{
 		name: receiveName, topic: storage, family: "partition", needs: trimsLog, writes: true, peers: true, role: follower,
-		prepare: fallBehind(subject), cause: catchUp(subject), delay: reconnection, impaired: midway(castSender),
+		prepare: fallBehind, cause: catchUp(subject), delay: reconnection, impaired: midway(castSender),
 		slowness: 2,
 	},
 	{
 		name: "install-snapshot", topic: storage, family: "partition", needs: trimsLog, writes: true, peers: true,
-		role: follower, prepare: fallBehind(subject), cause: catchUp(subject), delay: reconnection, onlyFirst: true,
+		role: follower, prepare: fallBehind, cause: catchUp(subject), delay: reconnection, onlyFirst: true,
 		slowness: 1,
 	},
 	{
@@ -113,7 +114,7 @@ var operations = withImpairedPeers([]operation{
 		cause: fixed(transfer(subject), awaitLaunched(handOver, leader)),
 	},
 	{
-		name: "return-leadership", topic: leadership, family: "move-leader", peers: true, onlySecond: true,
+		name: returnName, topic: leadership, family: "move-leader", peers: true, onlySecond: true,
 		cause: fixed(transfer(peer), awaitHandOver, recast, transfer(subject), awaitHandOver),
 	},
 	{
@@ -201,27 +202,25 @@ func cycle(a action, role string) scenario {
 	return fixed(launch(a, role), awaitLaunched(a, role), release(a, role), awaitLaunched(a, role))
 }
 
-// fallBehind cuts off the nodes of a role until they need a snapshot. The leadership usually moves first, because a
-// leader that has just sent a snapshot keeps its log for the receiver.
-func fallBehind(role string) scenario {
-	return func(r *rand.Rand) []step {
-		if r.IntN(4) == 0 {
-			return trim(role)(r)
-		}
-		return append([]step{transfer(peer), awaitLaunched(handOver, leader)}, trim(role)(r)...)
-	}
-}
-
 // trim cuts off the nodes of a role until the others have discarded entries that they lack. Sometimes the snapshot
 // that they then need is large.
-func trim(role string) scenario {
+func trim(role string, afterCut ...step) scenario {
 	return func(r *rand.Rand) []step {
-		steps := []step{begin(cutAway, role), fillSegment(role)}
+		steps := slices.Concat([]step{begin(cutAway, role)}, afterCut, []step{fillSegment(role)})
 		if r.IntN(4) == 0 {
 			steps = append(steps, launch(largeState, leader))
 		}
 		return append(steps, awaitTrimmed)
 	}
+}
+
+// fallBehind is trim for the subject. The leadership usually moves meanwhile, because a leader that has just sent a
+// snapshot keeps its log for the receiver.
+func fallBehind(r *rand.Rand) []step {
+	if r.IntN(4) == 0 {
+		return trim(subject)(r)
+	}
+	return trim(subject, transfer(peer), awaitLaunched(handOver, leader))(r)
 }
 
 // snapshotAndCalm makes a follower install a snapshot, and then leaves the cluster alone. Any election would make the
@@ -255,7 +254,9 @@ func reconnection(v fault.View) time.Duration { return connectionTimeouts * elec
 // catchUp ends the cut of a role, and waits until a node has received a snapshot.
 func catchUp(role string) scenario {
 	received := func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-		return p.awaitCount(v, fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}, connectionTimeouts)
+		const longest = 3 * time.Second // a node that is held may be unable to install it
+		timeouts := min(connectionTimeouts, float64(longest)/float64(electionTimeout(v)))
+		return p.awaitCount(v, fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}, timeouts)
 	}
 	return func(r *rand.Rand) []step { return []step{heal(cutAway, role), received, sleep(r, 0.5, 1)} }
 }

@@ -51,7 +51,7 @@ func (o *overlaps) plan(r *rand.Rand) overlap {
 func (l overlap) last() operation { return l.then[len(l.then)-1] }
 
 func (l overlap) steps(r *rand.Rand) []step {
-	steps := []step{chooseSubject(l.first.role), recast}
+	steps := []step{chooseSubject(l.role()), recast}
 	if l.first.prepare != nil {
 		steps = append(steps, l.first.prepare(r)...)
 	}
@@ -66,6 +66,14 @@ func (l overlap) steps(r *rand.Rand) []step {
 	steps = append(steps, ifCaught(l.meanwhile(r)), release(holdInside, subject), healAll, surface(idle), awaitEffect,
 		healAll, awaitUp(all))
 	return append(steps, l.aftermath(r)...)
+}
+
+// role returns the role that the subject must have, or "". The first operation decides.
+func (l overlap) role() string {
+	if l.first.role == "" && l.last().name == receiveName {
+		return follower
+	}
+	return l.first.role
 }
 
 // lastWriter returns the index of the last of the later operations that needs the load, or -1.

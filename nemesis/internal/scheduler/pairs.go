@@ -126,21 +126,25 @@ func (o *overlaps) onlyInLibrary(op operation) bool {
 	return o.careful && k.traced && k.points > 0 && k.inLibrary == k.points
 }
 
-// crashWeight is how many times as often as another operation a crash follows. It shows what each step has left on the
-// disk, so its outcome differs at more failpoints, and it takes little time.
+// crashWeight is how many times as often as another operation a crash follows one on the storage. It shows what each
+// step has left on the disk, so its outcome differs at more failpoints, and it takes little time.
 const crashWeight = 8
 
 // weight returns the share of the overlaps that a pair gets, relative to the others.
 func (o *overlaps) weight(first, second operation) float64 {
 	weight := o.yield(first)
 	switch {
-	case second.name == crashName:
+	case second.name == crashName && first.topic == storage:
 		weight *= crashWeight
+	case second.name == crashName:
+		weight *= crashWeight / 2
 	case first.topic == storage && second.name == receiveName: // it replaces all that the held goroutine works on
 		weight *= 12
 	case first.topic == storage && second.name == ErrorName:
 		weight *= 4
-	case first.topic != noTopic && first.topic == second.topic:
+	case first.topic == leadership && second.topic == leadership:
+		weight *= 5
+	case first.topic == storage && second.topic == storage:
 		weight *= 3
 	}
 	for _, op := range []operation{first, second} {
@@ -171,11 +175,15 @@ func (o *overlaps) yield(first operation) float64 {
 // They are often left out, since one may repair or prevent the harm of another: they flush and sync, and give timers
 // and queues time to run out.
 func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
-	if r.IntN(3) > 0 {
-		return nil
-	}
+	some := r.IntN(3) == 0
 	quick := slices.DeleteFunc(random.Shuffled(r, o.seconds), func(op operation) bool {
-		return !op.quick || op.name == second.name || r.IntN(3) == 0
+		switch {
+		case op.name == second.name:
+			return true
+		case op.name == returnName: // the held goroutine then belongs to an earlier term of the same leader
+			return first.topic != leadership || r.IntN(2) == 0
+		}
+		return !some || !op.quick || r.IntN(3) == 0
 	})
 	for _, op := range quick {
 		o.tried[[2]string{first.name, op.name}]++

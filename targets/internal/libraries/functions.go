@@ -39,7 +39,7 @@ var HashicorpRaftFunctions = Functions{
 	"transfer-leadership": {
 		"(*Raft).leadershipTransfer", "(*Raft).initiateLeadershipTransfer", "(*Raft).pickServer",
 	},
-	"take-leadership": {"(*Raft).setupLeaderState", "(*Raft).startStopReplication"},
+	"take-leadership": {"(*Raft).setupLeaderState"},
 	"election":        {"(*Raft).runCandidate", "(*Raft).requestVote", "(*Raft).requestPreVote"},
 	"change-members":  {"(*Raft).requestConfigChange", "(*Raft).appendConfigurationEntry"},
 	"shut-down":       {"(*Raft).Shutdown"},
