@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"encoding/json"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -30,7 +28,6 @@ func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
 	add(kills, 10, crashAtRest)
 	add(c.supports(v, "power"), 10, tornWrites)
 	add(len(c.singleErrors(v)) > 0, 10, errorsAmidOperations)
-	add(c.supports(v, "hold-connection") && v.LogKept > 0, 8, lostAppends)
 	add(replaces, 12, replacements)
 	add(replaces && cuts && c.supports(v, "delay"), 8, unheardPromotion)
 	add(replaces && cuts && large && c.supports(v, "pause"), 30, staleLeaderAndNewcomer) // few runs are large enough
@@ -114,24 +111,6 @@ func errorsAmidOperations(r *rand.Rand) []step {
 	}
 	return slices.Concat(before, []step{launch(oneError, hit), sleep(r, 0.1, 0.3)}, meanwhile,
 		[]step{surface(), awaitEffect, wait(r, 1, 2), healAll, awaitUp(all), probe}, maybe(r, restart(hit)...))
-}
-
-// lostAppends keeps a follower's entries back until it gives up their connection, while heartbeats pass. The leader
-// then believes that the follower has entries that were lost, and may have discarded them (Raft §5.3, §7).
-func lostAppends(r *rand.Rand) (steps []step) {
-	holdEntries := func(p *play, _ *rand.Rand, _ fault.View) *fault.Fault {
-		with, _ := json.Marshal(map[string]int{"rank": 1}) // cannot fail
-		links := []node.Link{{From: p.roles[leader][0], To: p.roles[follower][0]}}
-		return &fault.Fault{
-			Family: "hold-connection", Shape: "busiest", Nodes: p.roles[follower],
-			Deeds: []fault.Action{{Kind: "hold-connection", Links: links, With: with}},
-		}
-	}
-	for range 2 {
-		steps = append(steps, beginAs(holdOne, follower, holdEntries), awaitEffect,
-			wait(r, 2*connectionTimeouts, 3*connectionTimeouts), heal(holdOne, follower), awaitWrite, awaitLeader)
-	}
-	return steps
 }
 
 // replacements replaces members several times, mostly while the clients are idle, so that no snapshot comes between

@@ -50,7 +50,7 @@ func searchView(n int) fault.View {
 }
 
 func TestStateScenarios(t *testing.T) {
-	for n, want := range map[int]int{3: 7, 4: 7, 5: 8, 7: 8} {
+	for n, want := range map[int]int{3: 6, 4: 6, 5: 7, 7: 7} {
 		v := searchView(n)
 		all := stateCandidates(builtIn().withExplicit(), v)
 		require.Len(t, all, want)
