@@ -96,10 +96,17 @@ func operate(ctx context.Context, in *fault.Injection, call capability.Name, nod
 	outcomes, acted := make(map[string]string), false
 	for _, n := range nodes {
 		asking, cancel := context.WithTimeout(ctx, timeout)
-		switch err := request(asking, in.Node(n)); {
+		exited := in.Node(n).Exited()
+		ran := !isClosed(exited, 0)
+		err := request(asking, in.Node(n))
+		refused := errors.Is(err, target.ErrNotApplied)
+		switch {
 		case err == nil:
 			outcomes[n], acted = "done", true
-		case errors.Is(err, target.ErrNotApplied):
+		case ran && (!refused || call == capability.SaveSnapshot) && isClosed(exited, exitNotice):
+			// A replay needs the request that a crash has interrupted. A snapshot has no effect, however far it got.
+			outcomes[n], acted = "interrupted: "+err.Error(), true
+		case refused:
 			outcomes[n] = "refused: " + err.Error()
 		case answers(ctx, in, n):
 			outcomes[n], acted = "began and failed: "+err.Error(), true
@@ -126,4 +133,21 @@ func answers(ctx context.Context, in *fault.Injection, name string) bool {
 	defer cancel()
 	_, err := reporter.Status(ctx, in.Node(name))
 	return err == nil
+}
+
+// exitNotice is how long a fleet may take to report the exit of a process whose connections have broken.
+const exitNotice = 100 * time.Millisecond
+
+// isClosed reports whether a channel is closed now, or within some time.
+func isClosed(c <-chan struct{}, within time.Duration) bool {
+	select {
+	case <-c:
+	case <-time.After(within):
+	}
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }

@@ -63,3 +63,22 @@ func TestATransferThatBeganAndFailedWasTried(t *testing.T) {
 		require.ErrorContains(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d), "not a member")
 	})
 }
+
+// crashingMover is a target whose leader is killed during a transfer.
+type crashingMover struct{ *harnesstest.Fake }
+
+func (crashingMover) MoveLeaderTo(ctx context.Context, leader node.Node, _ node.Member) error {
+	return errors.Join(leader.Kill(ctx), io.ErrUnexpectedEOF)
+}
+
+func TestAnOperationThatACrashInterruptsWasTried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		c := cluster.New(crashingMover{fake}, fake, node.Names(3), func(string) {})
+		require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+		defer func() { require.NoError(t, c.Close()) }()
+		d := fault.Action{Kind: "move-leader", Nodes: []string{"n1"}, With: []byte(`{"to":"n3"}`)}
+		require.NoError(t, Default().Deeds()[d.Kind].Do(t.Context(), c.NewInjection(), d))
+		require.ErrorContains(t, Default().Deeds()[d.Kind].Do(t.Context(), c.NewInjection(), d), "in doubt", "it was down")
+	})
+}
