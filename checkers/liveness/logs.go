@@ -48,7 +48,7 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 		why := "no panics or corruption alarms in the logs"
 		if n := len(notes.Alarms); n > 0 {
 			why += fmt.Sprintf(", except for %s of nodes whose disk failed", prose.Count(n, "line"))
-			if len(notes.EarlyExits) > 0 {
+			if len(notes.EarlyExits) > 0 || tally.Excused[excuse.InheritedID.Name] > 0 {
 				why += " or that joined too early"
 			}
 		}

@@ -54,6 +54,14 @@ func alarmed(at time.Duration, line string) event {
 	return func(l *Ledger) { said(&l.notes.Alarms, "n1", at, history.Alarm{What: "panic", Line: line}) }
 }
 
+func named(alias string, at time.Duration) event {
+	return func(l *Ledger) { said(&l.notes.Aliases, "n1", at, history.Alias{Alias: alias}) }
+}
+
+func rejoined(l *Ledger) {
+	said(&l.notes.Memberships, "", 14*s, history.Members{Nodes: []string{"n1", "n2"}})
+}
+
 func exitedEarly(l *Ledger) { said(&l.notes.EarlyExits, "n1", 10*s, history.Exit{}) }
 
 func installed(index uint64, at time.Duration) event {
@@ -235,6 +243,12 @@ func TestBoundaries(t *testing.T) {
 			ends(30*s+exitDelay, oneError, alarmed(30*s, "panic: no space left on device")),
 			decides(covers(FatalError, "n1", 30*s, oneError, exited(30*s, "EIO")), covers(FatalError, "n1", 30*s, oneError, exited(30*s, "fatal"))),
 			decides(covers(FatalError, "n1", 30*s, oneError, exited(30*s, "EIO")), covers(FatalError, "n1", 30*s, oneError, exited(20*s), exited(30*s, "EIO"))),
+		},
+		InheritedID: {
+			begins(11*s, erase, replace, named("old", s)), ends(13*s-1, erase, replace, named("old", s), named("new", 13*s)),
+			ends(14*s, erase, replace, named("old", s), rejoined),
+			decides(covers(InheritedID, "n1", 12*s, erase, replace, named("old", s)), covers(InheritedID, "n1", 12*s, erase, replace)),
+			decides(covers(InheritedID, "n1", 12*s, erase, replace, named("old", s)), covers(InheritedID, "n1", 12*s, erase, named("old", s))),
 		},
 		EarlyJoin: {ends(10*s, exitedEarly), onlyItsNode(exitedEarly), needs(exitedEarly, exited(10*s))},
 		NoSync:    {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},

@@ -49,9 +49,39 @@ func fatalErrors(l *Ledger) (all []Window) {
 	return all
 }
 
-// GaveUp decides [FatalError] for an alarm, and counts it.
+// inheritedIDs returns the periods in which the replacement of a member has no ID other than its predecessor's.
+func inheritedIDs(l *Ledger) (all []Window) {
+	for _, w := range l.during(erased) {
+		removed, ok := l.removed(w)
+		if !ok {
+			continue
+		}
+		w.From, w.To = removed, history.Never
+		hadID := false
+		for _, a := range l.notes.Aliases {
+			switch {
+			case a.Node != w.Node:
+			case a.At < removed:
+				hadID = true
+			default: // only changes are recorded
+				w.To = min(w.To, a.At-1)
+			}
+		}
+		for _, m := range l.notes.Memberships {
+			if m.At > removed && slices.Contains(m.What.Nodes, w.Node) {
+				w.To = min(w.To, m.At)
+			}
+		}
+		if hadID {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// GaveUp decides [FatalError] and [InheritedID] for an alarm, and counts it.
 func (l *Ledger) GaveUp(a history.Said[history.Alarm]) bool {
-	return deliberate(a.What) && l.Excuses(a.Index, a.Node, a.At, a.At, FatalError)
+	return deliberate(a.What) && l.Excuses(a.Index, a.Node, a.At, a.At, FatalError, InheritedID)
 }
 
 // ExitedOnPurpose decides [FatalError] for an exit, and counts it. The process must have said why it exits.

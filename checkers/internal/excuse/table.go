@@ -93,6 +93,15 @@ var (
 		Period:   "until 5 s after the heal, or later if the message names the error",
 		Why:      "Servers stop on purpose when they cannot write.",
 	})
+	InheritedID = rule(Rule{
+		Name: "inherited-id", windows: inheritedIDs,
+		Checkers: []string{"log"},
+		Event:    "a member that logs its ID is replaced",
+		Anomaly:  "an explicit panic",
+		Node:     "that node",
+		Period:   "from the removal until it logs a new ID, or has joined",
+		Why:      "A stale member can give the newcomer the ID of its predecessor, whose log it lacks. It starts over.",
+	})
 	EarlyJoin = rule(Rule{
 		Name: "early-join", windows: earlyJoins,
 		Checkers: []string{"log"},
