@@ -1,8 +1,8 @@
 package target
 
 // OperationLocator is a target with failpoints that knows which functions of its server make up each of the
-// [InternalOperations]. A search then holds a goroutine only inside the operation that it aims at. Without functions, it
-// holds one in code that seldom runs, and does not count that as an overlap.
+// [InternalOperations]. A search then holds a goroutine only inside the operation that it aims at. Without functions,
+// it holds one in code that seldom runs, and does not count that as an overlap.
 type OperationLocator interface {
 	// OperationFunctions returns words by the name of an operation. A goroutine is inside the operation if the name of
 	// one of its callers contains a word, such as "mvcc.(*store).compact". Letter case does not matter. A word may also
