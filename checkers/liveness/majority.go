@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -92,13 +93,30 @@ func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok
 	s.why = fmt.Sprintf("a healthy majority does not serve: for %s from %s on, with %s down or cut off, %s %s, "+
 		"and none of %s succeeded (the limit is %s)", prose.Seconds(gap.to-gap.from), prose.Seconds(gap.from),
 		quotedList(p.out), quotedList(p.survivors), failure, prose.Count(len(tried), "write"), bound)
-	s.doubt = j.doubt(p.survivors, gap, j.writes())
+	s.doubt = j.doubt(p.survivors, gap, j.electionRounds())
 	return s, true
 }
 
 // returned returns when a client stopped waiting for a call, even if its outcome is indeterminate.
 func (j *stallJudge) returned(c history.Call) time.Duration {
 	return j.h.Event(j.h.Op(c.Index()).Return.Index).At
+}
+
+// electionRounds returns when each member began a round of an election. One that keeps doing so runs, however long its
+// threads wait for a CPU. That proves nothing on a machine whose delays can make every round time out.
+func (j *stallJudge) electionRounds() checkutil.AnswerTimes {
+	const messages = 4 // of a pre-vote and a vote
+	machine, timing := j.notes.Machine, j.notes.Test.Timing
+	if machine == nil || timing == nil || messages*machine.LateP99 >= timing.Election {
+		return nil
+	}
+	rounds := checkutil.AnswerTimes{}
+	for _, t := range j.notes.Told {
+		if t.What.What == history.ToldPreCandidate || t.What.What == history.ToldCandidate {
+			rounds[t.Node] = append(rounds[t.Node], t.At)
+		}
+	}
+	return rounds
 }
 
 // leaderless reports whether all survivors reported their roles, and none of them led in the second half of a gap.

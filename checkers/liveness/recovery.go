@@ -15,9 +15,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// recovery checks that a cluster serves again within a time limit after the last fault is healed. If the target promises
-// it, a healthy majority must also serve during faults, and each of its members every kind of call. On an overloaded
-// machine, a slow recovery is Unknown instead of Invalid. A member that is stuck is Invalid if it got CPU time.
+// recovery checks that a cluster serves again within a time limit after the last fault is healed. If the target
+// promises it, a healthy majority must also serve during faults, and each of its members every kind of call. On an
+// overloaded machine, a slow recovery is Unknown instead of Invalid. A member that is stuck is Invalid if it ran.
 type recovery struct{ checking.Options }
 
 // DefaultRecoverWithin is the default time within which a healed cluster must serve.

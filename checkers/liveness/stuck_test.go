@@ -95,6 +95,13 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 	n1 := []string{"n1"}
 	killed := faultFor(0, history.Impact{Down: n1, Killed: n1})
 	with := func(more ...history.Event) []history.Event { return slices.Concat(killed, more) }
+	campaigning := func(late time.Duration) []history.Event {
+		events := with(waits("n2", 0.6), waits("n3", 0), note(60, history.FMachine, "", history.Machine{LateP99: late, LateMax: late}))
+		for second := 15; second < 35; second++ {
+			events = append(events, note(second, history.FTold, "n2", history.Told{What: history.ToldPreCandidate}))
+		}
+		return events
+	}
 	oneWay := []history.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}
 	erased := checktest.FaultEvents(1, time.Second, 2*time.Second, history.Impact{Down: []string{"n2"}, Erased: []string{"n2"}})
 
@@ -117,6 +124,12 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 		},
 		"a survivor starves": {
 			stuckRun{answers: outage(20), more: with(waits("n2", 0.6), waits("n3", 0))}, checking.Unknown, "n2 was starved",
+		},
+		"a busy survivor keeps campaigning": {
+			stuckRun{answers: outage(20), more: campaigning(time.Millisecond), election: 200 * time.Millisecond}, checking.Invalid, "",
+		},
+		"delays can spoil each round": {
+			stuckRun{answers: outage(20), more: campaigning(50 * time.Millisecond), election: 200 * time.Millisecond}, checking.Unknown, "",
 		},
 		"the minority starves": {
 			stuckRun{answers: outage(20), more: with(waits("n1", 1), waits("n2", 0), waits("n3", 0))}, checking.Invalid, "",

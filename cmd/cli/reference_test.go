@@ -378,12 +378,11 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 	m.text("*Found* counts the default runs that found the bug, and *median* is the time after which half of all runs had.\n" +
 		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
 		"wrote; [Results](../project/results.md#the-score) has the commands.\n" +
-		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.\n" +
-		"The sealed part of [the benchmark](../project/results.md#the-benchmark) is not listed.")
+		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.")
 	each(a.Targets, func(target string, _ target.Entry) {
 		var rows [][]string
 		for _, b := range a.targets().Bugs() {
-			if b.Target != target || b.Sealed() {
+			if b.Target != target {
 				continue
 			}
 			name, found, median := code(b.Name), "–", "–"

@@ -90,7 +90,7 @@ func TestScoreOfParts(t *testing.T) {
 
 // The benchmark is planned only on request.
 func TestScoreGroupsOfBugs(t *testing.T) {
-	for group, want := range map[string]int{"all": 37, "tuned": 34, "held-out": 3, "sealed": 7, "unsealed": 13} {
+	for group, want := range map[string]int{"all": 39, "tuned": 36, "held-out": 3, "sealed": 7, "unsealed": 13} {
 		planned := 0
 		for _, target := range []string{"etcd", "consul"} {
 			f := app{Catalogue: Default()}.scoreFlags()

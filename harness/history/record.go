@@ -256,8 +256,8 @@ type LastCall struct {
 
 // Told is a protocol step that a node logged. Coverage goals and explanations use it, but no verdict depends on it.
 type Told struct {
-	// What is "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot" or "saved-snapshot". It is
-	// "bug-triggered" if a planted bug has changed a decision of the node.
+	// What is "pre-candidate", "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot" or
+	// "saved-snapshot". It is "bug-triggered" if a planted bug has changed a decision of the node.
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
 	// For is the node that a vote is for; empty if the log line does not say.
@@ -279,6 +279,10 @@ const ToldBugTriggered = "bug-triggered"
 // ToldSavedSnapshot is the value of [Told].What with which a node reports that it has stored a snapshot of its own
 // state. That is not a step of the protocol either; it helps to tell known bugs apart.
 const ToldSavedSnapshot = "saved-snapshot"
+
+// ToldPreCandidate is the value of [Told].What with which a node reports that it asks whether it could win an election.
+// That changes no term, but shows that the node runs.
+const ToldPreCandidate = "pre-candidate"
 
 // The protocol steps that are values of [Told].What.
 const (

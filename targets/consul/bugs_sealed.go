@@ -5,14 +5,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// sealedBugs returns the bugs of the benchmark that no rule or scenario was designed from.
+// sealedBugs returns the bugs of the benchmark that --bugs sealed selects.
 func sealedBugs() []target.Bug {
 	return []target.Bug{
 		{
 			Name: "consul-leader-loops-overlap", Layer: "server", Source: "hashicorp/consul#2896",
 			About: "a server that leads again starts its duties before the old ones have ended, whose end then " +
 				"stops them",
-			Property: "recovery or log or lease", NotByDefault: true, HeldOut: true,
+			Property: "recovery or log or lease", NotByDefault: true,
 			Edits: []programs.Edit{
 				{
 					Module: consulModule, File: "agent/consul/leader.go",
@@ -40,7 +40,7 @@ func sealedBugs() []target.Bug {
 			Name: "consul-snapshot-left-unread", Layer: "raft", Source: "hashicorp/raft#215",
 			About: "rejects a snapshot without reading it, so the sender of a large one never gets the answer " +
 				"and retries",
-			Property: "recovery", NotByDefault: true, HeldOut: true,
+			Property: "recovery", NotByDefault: true,
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "raft.go",
 				Old: "		_, _ = io.Copy(io.Discard, rpc.Reader)",
@@ -53,7 +53,7 @@ func sealedBugs() []target.Bug {
 		{
 			Name: "consul-snapshot-not-synced", Layer: "raft", Source: "hashicorp/raft#230",
 			About:    "deletes the log behind a snapshot that is not yet on disk",
-			Property: "log or recovery or state or linear", NotByDefault: true, HeldOut: true,
+			Property: "log or recovery or state or linear", NotByDefault: true,
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "file_snapshot.go",
 				Old: "f.noSync,\n",

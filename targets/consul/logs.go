@@ -63,7 +63,7 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	case said.Message == "pre-vote successful, starting election":
 		told.What = history.ToldCandidate
 	case told.What == history.ToldCandidate && t.preVotes(): // logged before the pre-vote, so the term may never start
-		return history.Told{}, false
+		told = history.Told{What: history.ToldPreCandidate}
 	}
 	return told, told.What != ""
 }

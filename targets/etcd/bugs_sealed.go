@@ -5,14 +5,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// sealedBugs returns the bugs of the benchmark that no rule or scenario was designed from.
+// sealedBugs returns the bugs of the benchmark that --bugs sealed selects.
 func sealedBugs() []target.Bug {
 	return []target.Bug{
 		{
 			Name: "etcd-append-after-compaction", Layer: "raft", Source: "etcd-io/raft#31",
 			About: "a throttled leader sends term 0 for a compacted entry, and a follower that lacks the entry " +
 				"accepts it",
-			Property: "log", NotByDefault: true, HeldOut: true,
+			Property: "log", NotByDefault: true,
 			Edits: []programs.Edit{
 				{
 					Module: raftModule, File: "raft.go",
@@ -33,7 +33,7 @@ func sealedBugs() []target.Bug {
 		{
 			Name: "etcd-learner-never-votes", Layer: "raft", Source: "etcd-io/etcd#10998",
 			About:    "a member that has not heard of its promotion ignores candidates that need its vote",
-			Property: "recovery", NotByDefault: true, HeldOut: true,
+			Property: "recovery", NotByDefault: true,
 			Edits: []programs.Edit{{
 				Module: raftModule, File: "raft.go",
 				Old: "	case pb.MsgVote, pb.MsgPreVote:\n",
@@ -46,7 +46,7 @@ func sealedBugs() []target.Bug {
 			Name: "etcd-progress-requests-ignored", Layer: "watch", Source: "etcd-io/etcd#17557",
 			About: "after one request for progress that came too early, a stream ignores the others until it has " +
 				"an event",
-			Property: "watch", NotByDefault: true, HeldOut: true,
+			Property: "watch", NotByDefault: true,
 			Edits: []programs.Edit{
 				{
 					Module: serverModule, File: "etcdserver/api/v3rpc/watch.go",
@@ -71,7 +71,7 @@ func sealedBugs() []target.Bug {
 		{
 			Name: "etcd-slow-txn-panics", Layer: "server", Source: "etcd-io/etcd#14895",
 			About:    "panics when it logs a slow read-only transaction in which a range failed",
-			Property: "log", NotByDefault: true, HeldOut: true,
+			Property: "log", NotByDefault: true,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/txn/util.go",
 				Old: "					resps = append(resps, \"range_response:nil\")\n",

@@ -208,7 +208,7 @@ func TestTell(t *testing.T) {
 	require.NoError(t, err)
 	for line, want := range map[string]history.Told{
 		`{"msg":"8e9e05c52164694d became candidate at term 12"}`:                                                                           {What: history.ToldCandidate, Term: 12},
-		`{"msg":"8e9e05c52164694d became pre-candidate at term 12"}`:                                                                       {},
+		`{"msg":"8e9e05c52164694d became pre-candidate at term 12"}`:                                                                       {What: history.ToldPreCandidate},
 		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`:    {What: history.ToldVote, Term: 2},
 		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgPreVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`: {},
 		`{"msg":"sending database snapshot","snapshot-index":1001}`:                                                                        {What: history.ToldSendsSnapshot},

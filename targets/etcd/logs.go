@@ -110,6 +110,7 @@ var logEvents = []struct {
 	what string
 	text *regexp.Regexp
 }{
+	{history.ToldPreCandidate, regexp.MustCompile(`^[0-9a-f]+ became pre-candidate at term \d+$`)},
 	{history.ToldCandidate, regexp.MustCompile(`^[0-9a-f]+ became candidate at term (?P<term>\d+)$`)},
 	{history.ToldFollower, regexp.MustCompile(`^[0-9a-f]+ became follower at term (?P<term>\d+)$`)},
 	{

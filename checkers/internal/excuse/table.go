@@ -392,7 +392,7 @@ var (
 			"are often late, or once by half of --recover-timeout",
 		Anomaly: "a recovery, an upgrade, convergence or a notification never comes",
 		Node: "any; for a stuck member, only one that itself waited half of the time; not one that answered in 6 of 10 " +
-			"equal parts of the delay (with writes, if its reads are stuck)",
+			"equal parts of the delay (with writes, if its reads are stuck), or began a round of an election in them",
 		Period: "the whole run, or the time in which the member is stuck",
 		Why:    "The nodes or the clients may not have run.",
 	})

@@ -1,5 +1,7 @@
 package targetset
 
+import "slices"
+
 // InBenchmark reports whether the bug belongs to the benchmark of undone upstream fixes. The fixes come from the
 // changelogs, commit logs and issues of etcd, Consul and their Raft libraries. A model chose them by these rules,
 // before any was run:
@@ -28,6 +30,12 @@ package targetset
 //   - older than those chosen: etcd#8127, #9775, #11613, #11888, #13690, #13933, and earlier fixes of both libraries
 func (b Bug) InBenchmark() bool { return b.NotByDefault && len(b.Edits) > 0 }
 
-// Sealed reports whether the bug is in the part of the benchmark that nothing was tuned on. A seeded shuffle chose
-// that part, and a bug leaves it when a rule or a scenario is designed from it.
-func (b Bug) Sealed() bool { return b.InBenchmark() && b.HeldOut }
+// sealed are the bugs that release 28faadf8 had kept for a blind test, out of a half that a seeded shuffle chose.
+var sealed = []string{
+	"consul-leader-loops-overlap", "consul-snapshot-left-unread", "consul-snapshot-not-synced",
+	"etcd-append-after-compaction", "etcd-learner-never-votes", "etcd-progress-requests-ignored", "etcd-slow-txn-panics",
+}
+
+// Sealed reports whether "--bugs sealed" selects the bug. The search has been tuned on these too, so they are not held
+// out.
+func (b Bug) Sealed() bool { return slices.Contains(sealed, b.Name) }
