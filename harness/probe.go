@@ -23,7 +23,8 @@ func (t *Test) majorityServes() bool {
 // taken. A majority that is stuck may have an excuse that only the checker knows, so the run then goes on.
 func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed func() bool) {
 	t, env := p.test, &p.faults
-	members = lists.Without(members, env.Cluster.Exited()...)
+	// A replacement that its heal could not finish leaves a member down until the last heal.
+	members = lists.Without(members, slices.Concat(env.Cluster.Exited(), env.Cluster.Replaced())...)
 	size := len(env.Cluster.Members())
 	if !t.majorityServes() || 2*len(members) <= size {
 		return

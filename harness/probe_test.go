@@ -3,6 +3,8 @@ package harness_test
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -102,8 +104,10 @@ func runWedging(t *testing.T, w wedging, spec string, change func(*testOptions))
 	test.TimeLimit = options.timeLimit
 	test.Roam = options.roam
 	if options.director != nil {
+		kinds := maps.Clone(nemesis.Default()["kill"].Deeds)
+		maps.Copy(kinds, nemesis.Default()["replace"].Deeds)
 		test.Lanes = []fault.Stream{{
-			Name: "plan", Deeds: nemesis.Default()["kill"].Deeds, Direct: func() fault.Director { return options.director },
+			Name: "plan", Deeds: kinds, Direct: func() fault.Director { return options.director },
 		}}
 	}
 	h, _, err := run(t, t.Context(), test)
@@ -193,5 +197,33 @@ func TestAMajorityThatNeedsTheMinority(t *testing.T) {
 		require.Equal(t, checking.Invalid, r.Verdict, r.Why)
 		require.Equal(t, "recovery/no-recovery/majority-cannot-write", r.Findings[0].Signature)
 		require.Contains(t, r.Why, "with n5 down or cut off, n1, n2, n3 and n4 committed nothing")
+	})
+}
+
+// Without a quorum, the heal of a replacement leaves its member down until the last heal.
+func TestAMemberThatAwaitsItsRemovalIsNotProbed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		three := []string{"n1", "n3", "n4"}
+		kill := &fault.Fault{Family: "kill", Nodes: three, Deeds: []fault.Action{{Kind: "kill", Nodes: three}}}
+		n2 := []string{"n2"}
+		replace := &fault.Fault{Family: "replace", Nodes: n2, Deeds: []fault.Action{{Kind: "replace", Nodes: n2}}}
+		director := &plan{
+			moves: []fault.Move{
+				{Start: kill}, {Start: replace}, {Heal: []int{1}}, {Heal: []int{0}}, {Probe: node.Names(5)},
+			},
+			after: map[int]func(fault.View) bool{},
+		}
+		for move, faults := range []int{0, 1, 2, 1, 0} {
+			director.after[move] = func(v fault.View) bool {
+				changing := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing })
+				return len(v.Standing) == faults && !changing
+			}
+		}
+		_, r := runWedging(t, wedging{}, "none", func(o *testOptions) {
+			o.timeLimit = time.Minute
+			o.director = director
+		})
+		require.Equal(t, checking.Valid, r.Verdict, r.Why)
+		require.Contains(t, r.Why, "answered 2 probes")
 	})
 }

@@ -18,10 +18,10 @@ type healthyPeriod struct {
 // fault whose effect is unknown.
 func healthyPeriods(h *history.History) (all []healthyPeriod) {
 	notes := h.Notes()
-	exits := exitPeriodsOf(h)
+	downs := downPeriodsOf(h)
 	var active []history.Fault
 	faults := notes.Faults
-	changes := changeTimes(h, exits)
+	changes := changeTimes(h, downs)
 	for i := 0; i+1 < len(changes); i++ {
 		from, to := changes[i], changes[i+1]
 		for ; len(faults) > 0 && faults[0].Began <= from; faults = faults[1:] {
@@ -30,17 +30,17 @@ func healthyPeriods(h *history.History) (all []healthyPeriod) {
 		active = slices.DeleteFunc(active, func(f history.Fault) bool { return f.Healed <= from })
 
 		impact, known := steadyImpact(active, from)
-		for _, a := range exits {
-			if a.from <= from && from < a.to {
-				impact.Down = append(impact.Down, a.node)
-			}
-		}
 		members := notes.MembersAt(from)
-		survivors := impact.Survivors(members)
+		// A node that may be down may also be running, so the faults alone must leave it healthy or keep it away.
+		survivors := slices.DeleteFunc(impact.Survivors(members), func(node string) bool {
+			return slices.ContainsFunc(downs, func(a downPeriod) bool {
+				return a.node == node && a.from <= from && from < a.to
+			})
+		})
 		out := slices.DeleteFunc(slices.Clone(members), func(m string) bool { return slices.Contains(survivors, m) })
 
 		switch last := len(all) - 1; {
-		case !known || survivors == nil:
+		case !known || 2*len(survivors) <= len(members):
 		case last >= 0 && all[last].to == from && slices.Equal(all[last].survivors, survivors):
 			all[last].to = to
 		default:
@@ -51,7 +51,7 @@ func healthyPeriods(h *history.History) (all []healthyPeriod) {
 }
 
 // changeTimes returns the sorted times at which a healthy period can begin or end.
-func changeTimes(h *history.History, exits []exitPeriod) []time.Duration {
+func changeTimes(h *history.History, downs []downPeriod) []time.Duration {
 	notes := h.Notes()
 	load, _ := notes.Phase(history.PhaseLoad)
 	end := h.End()
@@ -62,7 +62,7 @@ func changeTimes(h *history.History, exits []exitPeriod) []time.Duration {
 	for _, f := range notes.Faults {
 		times = append(times, f.Began, f.InForce, f.Healing, f.Healed)
 	}
-	for _, a := range exits {
+	for _, a := range downs {
 		times = append(times, a.from, a.to)
 	}
 	for _, m := range notes.Memberships {
@@ -86,24 +86,33 @@ func steadyImpact(active []history.Fault, at time.Duration) (sum history.Impact,
 	return sum, true
 }
 
-// An exitPeriod is the time after an exit in which a node may not have run.
-type exitPeriod struct {
+// A downPeriod is a time in which a node may not have run, even if no fault kept it down.
+type downPeriod struct {
 	interval
 	node string
 }
 
-// exitPeriodsOf returns a period for each exit. The history does not show when the node was started again, so
-// the period lasts until the node has served a call or is probed.
-func exitPeriodsOf(h *history.History) (all []exitPeriod) {
+// downPeriodsOf returns a period for each exit, and for each erased disk: a member that is being replaced stays down
+// after the heal if the others have not agreed to its removal. The history does not show when a node was started again,
+// so a period lasts until the node has rejoined, is probed or has served a call.
+func downPeriodsOf(h *history.History) (all []downPeriod) {
 	notes := h.Notes()
 	for _, e := range notes.Exits {
-		a := exitPeriod{interval{e.At, history.Never}, e.Node}
-		for _, p := range notes.Probes {
-			if began := p.At - p.What.Took; began > e.At && slices.Contains(p.What.Members, e.Node) {
-				a.to = min(a.to, began)
+		all = append(all, downPeriod{interval{e.At, history.Never}, e.Node})
+	}
+	for _, f := range notes.Faults {
+		for _, node := range f.Took.Erased {
+			if !f.Nothing {
+				all = append(all, downPeriod{interval{f.InForce, rejoined(notes, node, f.Began)}, node})
 			}
 		}
-		all = append(all, a)
+	}
+	for i, a := range all {
+		for _, p := range notes.Probes {
+			if began := p.At - p.What.Took; began > a.from && slices.Contains(p.What.Members, a.node) {
+				all[i].to = min(all[i].to, began)
+			}
+		}
 	}
 	if len(all) == 0 {
 		return nil
@@ -116,4 +125,19 @@ func exitPeriodsOf(h *history.History) (all []exitPeriod) {
 		}
 	}
 	return all
+}
+
+// rejoined returns when a node that was removed after some time became a member again, or [history.Never].
+func rejoined(notes *history.Notes, node string, after time.Duration) time.Duration {
+	removed := false
+	for _, m := range notes.Memberships {
+		switch member := slices.Contains(m.What.Nodes, node); {
+		case m.At < after:
+		case !member:
+			removed = true
+		case removed:
+			return m.At
+		}
+	}
+	return history.Never
 }

@@ -17,15 +17,10 @@ func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (sta
 	for _, p := range j.notes.Probes {
 		during := interval{p.At - p.What.Took, p.At}
 		explained := slices.ContainsFunc(outages, func(s stall) bool { return s.from < during.to && during.from < s.to })
-		if len(p.What.Unanswered) == 0 || explained {
+		if len(p.What.Unanswered) == 0 || explained || j.lackedQuorum(p, during) {
 			continue
 		}
 		healthy := slices.IndexFunc(periods, func(h healthyPeriod) bool { return h.covers(during, p.What.Members) })
-		someOut := len(p.What.Members) < len(j.notes.MembersAt(p.At))
-		if someOut && j.excuses.QuorumUncertain(p.Index, p.What.Members, during.from, during.to, j.needsQuorum) {
-			continue
-		}
-
 		s := j.failedProbe(p, during)
 		if healthy < 0 {
 			s.doubt = "the history does not show that these members were free of faults"
@@ -33,6 +28,16 @@ func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (sta
 		stalls = append(stalls, s)
 	}
 	return stalls
+}
+
+// lackedQuorum reports whether the members of a probe may have needed the others. They did not if they kept committing.
+func (j *stallJudge) lackedQuorum(p history.Said[history.Probe], during interval) bool {
+	someOut := len(p.What.Members) < len(j.notes.MembersAt(p.At))
+	committed := slices.ContainsFunc(p.What.Members, func(node string) bool {
+		return j.writes().KeptAnswering(node, during.from, during.to)
+	})
+	return someOut && !committed &&
+		j.excuses.QuorumUncertain(p.Index, p.What.Members, during.from, during.to, j.needsQuorum)
 }
 
 // covers reports whether some members had to serve throughout an interval.

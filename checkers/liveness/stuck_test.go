@@ -3,6 +3,7 @@ package liveness
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -141,6 +142,60 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) { requireVerdict(t, tt.run.check(t), tt.verdict, tt.detail) })
+	}
+}
+
+// No fault is on record for n3, but it never serves.
+func TestAMemberThatMayBeDownIsNoSurvivor(t *testing.T) {
+	n1, n3 := []string{"n1"}, []string{"n3"}
+	killed := faultFor(0, history.Impact{Down: n1, Killed: n1})
+	replaced := checktest.FaultEvents(1, time.Second, 4*time.Second, history.Impact{Down: n3, Erased: n3})
+	rejoins := []history.Event{
+		note(2, history.FMembers, "", history.Members{Nodes: []string{"n1", "n2"}}),
+		note(3, history.FMembers, "", history.Members{Nodes: checktest.NodesUnderTest}),
+	}
+	exit := []history.Event{note(1, history.FExit, "n3", history.Exit{})}
+	oneWay := faultFor(0, history.Impact{Cut: []history.Link{{From: "n1", To: "n3"}, {From: "n2", To: "n3"}}})
+
+	for name, tt := range map[string]struct {
+		more    []history.Event
+		invalid bool
+	}{
+		"its removal was never agreed to": {slices.Concat(killed, replaced), false},
+		"it has rejoined":                 {slices.Concat(killed, replaced, rejoins), true},
+		"it has exited":                   {exit, true},
+		"it may run again, and be deaf":   {slices.Concat(exit, oneWay), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			answers := func(node, _ string, second int) bool { return second >= 40 || node != "n3" && second < 15 }
+			r := stuckRun{answers: answers, more: tt.more}.check(t)
+			require.Equal(t, tt.invalid, strings.Contains(r.Why, "a healthy majority does not serve"), r.Why)
+			require.Equal(t, tt.invalid, r.Verdict == checking.Invalid, r.Why)
+		})
+	}
+}
+
+func TestCommitsShowThatTheMembersOfAProbeHadAQuorum(t *testing.T) {
+	n1 := []string{"n1"}
+	more := append(faultFor(0, history.Impact{Down: n1, Killed: n1}),
+		note(5, history.FVoters, "n1", history.Members{Nodes: []string{"n1", "n2"}}),
+		note(32, history.FProbe, "", history.Probe{
+			Members: []string{"n2", "n3"}, Took: 12 * time.Second,
+			Unanswered: []history.Unanswered{{Node: "n2", F: "write", Calls: 11, For: 11 * time.Second, Err: "timeout"}},
+		}))
+	for name, tt := range map[string]struct {
+		writer  string
+		verdict checking.Verdict
+	}{
+		"no member commits": {"", checking.Valid},
+		"n3 commits":        {"n3", checking.Invalid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			answers := func(node, f string, second int) bool {
+				return second < 10 || second >= 40 || node != "n1" && f == "read" || node == tt.writer
+			}
+			requireVerdict(t, stuckRun{answers: answers, more: more}.check(t), tt.verdict, "")
+		})
 	}
 }
 
