@@ -116,11 +116,14 @@ func TestSizeIsBounded(t *testing.T) {
 	}
 	for _, first := range firsts {
 		l.Overlaps[first] = map[string]map[string]int{}
+		l.Inside[first] = map[string]map[string]int{}
 		for i := range 1000 {
 			point := fmt.Sprint("storage.mvcc.watchableStore.syncWatchersLoop.select.", i)
 			l.Overlaps[first][point], l.Failpoints[point] = counts, true
+			if i < 250 { // no operation has more of them in its own code
+				l.Inside[first][point] = counts
+			}
 		}
-		l.Inside[first] = l.Overlaps[first]
 	}
 	for i := range 2 * maxSettings {
 		l.addSettings([]string{fmt.Sprint("watch-progress-notify-interval=100ms snapshot-catchup-entries=", i)})

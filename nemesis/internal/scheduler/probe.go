@@ -133,6 +133,41 @@ func splitVote(r *rand.Rand) []step {
 	)
 }
 
+// unevenTerms takes a minority that lags through terms in which it receives no entry, while another member is cut off.
+// It then removes the leader. Of the survivors, the one with the best log has the oldest term (Ongaro's thesis 9.6).
+func unevenTerms(r *rand.Rand) []step {
+	elected := func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		return p.awaitCount(v, fault.Trigger{Event: fault.LeaderElected}, 2*patience)
+	}
+	steps := []step{
+		begin(cutAway, laggards), awaitEffect, awaitWrite, wait(r, 0.3, 1), begin(slowDown, everyLink), awaitEffect,
+		begin(cutAway, pivot), begin(kill, leadersSide), heal(cutAway, laggards),
+	}
+	for range 2 + r.IntN(2) {
+		steps = append(steps, heal(kill, leadersSide), elected, begin(kill, leadersSide))
+	}
+	return append(steps, heal(cutAway, pivot), keepMinority(false))
+}
+
+// majorityCandidates returns the scenarios that make it hard for a bare majority to elect a leader. A search gives them
+// more time, because its other runs have found the common bugs.
+func majorityCandidates(c Catalogue, v fault.View, search bool) (parts []candidate) {
+	if !v.MajorityServes {
+		return nil
+	}
+	weight := 2.0
+	if search {
+		weight = 8
+	}
+	if c.supports(v, "hold") {
+		parts = append(parts, candidate{scenario: splitVote, weight: weight, whole: true})
+	}
+	if search && c.supports(v, "kill") && c.supports(v, "delay") {
+		parts = append(parts, candidate{scenario: unevenTerms, weight: weight, whole: true})
+	}
+	return parts
+}
+
 // holdAmong returns the fault that holds all links among nodes, or nil if there are none.
 func holdAmong(nodes []string) *fault.Fault {
 	var links []node.Link

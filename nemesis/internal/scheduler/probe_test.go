@@ -46,10 +46,15 @@ func TestAnOverdueElectionIsNotCuredByAHeal(t *testing.T) {
 	require.Equal(t, [][]string{{"n2", "n3"}, {"n1", "n2", "n3"}}, probes)
 }
 
-func TestASplitVoteLeavesABareMajority(t *testing.T) {
-	for seed := range uint64(10) {
-		_, probes := performProbing(t, splitVote, seed, promising(5), true)
-		require.Len(t, probes[0], 3)
-		require.NotContains(t, probes[0], "n1")
+func TestHardElectionsLeaveABareMajority(t *testing.T) {
+	all := majorityCandidates(builtIn(), promising(5), true)
+	require.Len(t, all, 2)
+	for _, c := range all {
+		for seed := range uint64(10) {
+			_, probes := performProbing(t, c.scenario, seed, promising(5), true)
+			require.Len(t, probes[0], 3)
+			require.NotContains(t, probes[0], "n1")
+		}
 	}
+	require.Empty(t, majorityCandidates(builtIn(), tappedView(5), true), "the target makes no promise")
 }

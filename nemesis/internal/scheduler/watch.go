@@ -123,9 +123,7 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
 		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
 		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
-		if v.MajorityServes && w.swarm.supports(v, "hold") {
-			w.candidates = append(w.candidates, candidate{scenario: splitVote, weight: 2})
-		}
+		w.candidates = append(w.candidates, majorityCandidates(w.swarm.Catalogue, v, w.search)...)
 		if w.search && tapped(v) {
 			w.candidates = append(w.candidates, candidate{scenario: longCalm, weight: 3})
 		}
