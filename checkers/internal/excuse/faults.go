@@ -183,9 +183,18 @@ func erasedMembers(l *Ledger) []Window {
 }
 
 func removals(l *Ledger) (all []Window) {
-	for _, w := range l.during(erased) {
-		if at, ok := l.removed(w); ok {
-			w.To = after(at, margin) // a log is read with some delay
+	for _, f := range l.notes.Faults {
+		for _, node := range f.Took.Erased {
+			w := Window{Node: node, From: f.Began, To: f.Healed}
+			if !f.Confirmed {
+				// The member may apply its removal long before the harness learns of it, and a live checker looks meanwhile.
+				w.To = history.Never
+			}
+			if at, ok := l.removed(w); ok {
+				w.To = after(at, margin) // a log is read with some delay
+			} else if f.Confirmed || f.Nothing {
+				continue
+			}
 			all = append(all, w)
 		}
 	}
