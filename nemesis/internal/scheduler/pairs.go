@@ -117,7 +117,8 @@ func (o *overlaps) possible(first, second operation) bool {
 		return false
 	}
 	mustResume := first.ends || second.resumes || second.ends && second.name != crashName
-	return !twoImpaired && !(mustResume && o.onlyInLibrary(first))
+	unsafe := mustResume && o.onlyInLibrary(first)
+	return !twoImpaired && !unsafe
 }
 
 // onlyInLibrary reports whether a careful overlap cannot hold an operation and let it resume.
@@ -177,10 +178,10 @@ func (o *overlaps) yield(first operation) float64 {
 func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
 	some := r.IntN(3) == 0
 	quick := slices.DeleteFunc(random.Shuffled(r, o.seconds), func(op operation) bool {
-		switch {
-		case op.name == second.name:
+		switch op.name {
+		case second.name:
 			return true
-		case op.name == returnName: // the held goroutine then belongs to an earlier term of the same leader
+		case returnName: // the held goroutine then belongs to an earlier term of the same leader
 			return first.topic != leadership || r.IntN(2) == 0
 		}
 		return !some || !op.quick || r.IntN(3) == 0

@@ -45,7 +45,10 @@ func (s *search) choose(r *rand.Rand, v fault.View) interruptible {
 			return &overlapping{Catalogue: s.withExplicit(), overlaps: o}
 		}
 	}
-	return &watch{swarm: newSwarm(s.Catalogue), search: true}
+	// The first runs of a search find most of what the common scenarios can. If the ledger has overlaps, those runs
+	// are over.
+	later := len(s.Families["freeze"].Tried) > 0
+	return &watch{swarm: newSwarm(s.Catalogue), search: true, onlyRare: later && r.IntN(2) == 0}
 }
 
 // overlapping plays one overlap after another.

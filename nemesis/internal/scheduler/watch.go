@@ -14,6 +14,7 @@ import (
 type watch struct {
 	swarm      *swarm
 	search     bool // the scenarios include those that pay only over many runs
+	onlyRare   bool // there are no others, and no episodes
 	sawLeader  bool
 	candidates []candidate
 	required   requiredFailovers
@@ -98,8 +99,9 @@ func (w *watch) scenarioIsDue(v fault.View) bool {
 	if tapped(v) {
 		share = tappedShare
 	}
-	return (w.leaderless(v) || len(v.Nodes) >= minNodes) &&
-		w.swarm.betweenEpisodes(v) && w.played.Seconds() < share*v.Elapsed.Seconds()
+	due := w.swarm.betweenEpisodes(v) && w.played.Seconds() < share*v.Elapsed.Seconds()
+	alwaysDue := w.onlyRare && len(w.swarm.starved) == 0
+	return (w.leaderless(v) || len(v.Nodes) >= minNodes) && (due || alwaysDue)
 }
 
 // leaderless reports whether scenarios must do without a leader: the target has none, or it is an adaptive one that has
@@ -120,19 +122,11 @@ func (w *watch) playable(c candidate, v fault.View) bool {
 // more often than long ones. It returns nil if none is playable.
 func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	if w.candidates == nil {
-		// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
-		failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
-		w.candidates = append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
-		w.candidates = append(w.candidates, majorityCandidates(w.swarm.Catalogue, v, w.search)...)
-		if w.search && tapped(v) {
-			w.candidates = append(w.candidates, candidate{scenario: longCalm, weight: 3})
-		}
-		if w.search && w.swarm.withExplicit().supports(v, "remove") {
-			w.candidates = append(w.candidates, candidate{scenario: removedLeader, weight: 3})
-		}
 		if w.search {
-			w.candidates = append(w.candidates, operationCandidates(w.swarm.Catalogue, v)...)
-			w.candidates = append(w.candidates, stateCandidates(w.swarm.withExplicit(), v)...)
+			w.candidates = rareCandidates(w.swarm.Catalogue, v)
+		}
+		if !w.onlyRare || len(w.candidates) == 0 {
+			w.candidates = append(w.commonCandidates(v), w.candidates...)
 		}
 		for i := range w.candidates {
 			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
@@ -145,4 +139,27 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		}
 	}
 	return next
+}
+
+// commonCandidates returns the scenarios of a default run.
+func (w *watch) commonCandidates(v fault.View) []candidate {
+	// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
+	failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
+	parts := append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
+	if !w.search {
+		parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
+	}
+	return parts
+}
+
+// rareCandidates returns the scenarios that pay only over the many runs of a search.
+func rareCandidates(c Catalogue, v fault.View) []candidate {
+	parts := majorityCandidates(c, v, true)
+	if tapped(v) {
+		parts = append(parts, candidate{scenario: longCalm, weight: 3})
+	}
+	if c.withExplicit().supports(v, "remove") {
+		parts = append(parts, candidate{scenario: removedLeader, weight: 3})
+	}
+	return slices.Concat(parts, operationCandidates(c, v), stateCandidates(c.withExplicit(), v))
 }

@@ -1,6 +1,8 @@
 package scheduler
 
 import (
+	"maps"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -96,4 +98,30 @@ func TestScenariosWithoutALeader(t *testing.T) {
 			require.Equal(t, c.blackout, slices.Contains(ofAll, "power"))
 		})
 	}
+}
+
+func TestLaterRunsOfASearchMayPlayOnlyRareScenarios(t *testing.T) {
+	v := promising(3)
+	kinds := func(tried map[string]map[string]map[string]int) map[int]bool {
+		c := builtIn()
+		c.Families = maps.Clone(c.Families)
+		freeze := c.Families["freeze"]
+		freeze.Tried = tried
+		c.Families["freeze"] = freeze
+		counts := map[int]bool{}
+		for seed := range uint64(40) {
+			r := rand.New(rand.NewPCG(seed, 1))
+			if w, ok := (&search{Catalogue: c}).choose(r, v).(*watch); ok {
+				w.nextScenario(r, v)
+				counts[len(w.candidates)] = true
+			}
+		}
+		return counts
+	}
+	first, later := kinds(nil), kinds(map[string]map[string]map[string]int{"compact": {}})
+	rare := len(rareCandidates(builtIn(), v))
+	require.Len(t, first, 1)
+	require.NotContains(t, first, rare)
+	require.Len(t, later, 2)
+	require.Contains(t, later, rare)
 }
