@@ -43,6 +43,8 @@ type Hazard struct {
 	NeedsPowerLoss bool `json:"needs_power_loss,omitempty"`
 	// NeedsRemoval says that the setting does no harm until the servers remove a voter.
 	NeedsRemoval bool `json:"needs_removal,omitempty"`
+	// NeedsMemberChange says that the setting does no harm until a member is added or removed on request.
+	NeedsMemberChange bool `json:"needs_member_change,omitempty"`
 	// OnlyOutages says that the setting can make a cluster unavailable, but cannot make its answers wrong.
 	OnlyOutages bool `json:"only_outages,omitempty"`
 }

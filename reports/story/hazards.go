@@ -47,12 +47,23 @@ func hazardSentences(notes *history.Notes, at time.Duration, outage bool) (sente
 		return f.Began <= at && len(f.Took.Unsynced) > 0
 	})
 	removed := len(removalFacts(notes, 0, at)) > 0
+	changed := changedMembers(notes, at)
 	for _, h := range notes.Test.Hazards {
-		if (lostPower || !h.NeedsPowerLoss) && (removed || !h.NeedsRemoval) && (outage || !h.OnlyOutages) {
+		exposed := (lostPower || !h.NeedsPowerLoss) && (removed || !h.NeedsRemoval) && (changed || !h.NeedsMemberChange)
+		if exposed && (outage || !h.OnlyOutages) {
 			sentences = append(sentences, "The servers ran with "+foreign.Printable(h.String(), mostOfAReason)+".")
 		}
 	}
 	return sentences
+}
+
+// changedMembers reports whether the run may have added or removed a member by some time. A replacement whose removal
+// was never confirmed shows only as a fault that erases a node.
+func changedMembers(notes *history.Notes, at time.Duration) bool {
+	confirmed := len(notes.Memberships) > 0 && notes.Memberships[0].At <= at
+	return confirmed || slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
+		return f.Began <= at && len(f.Took.Erased) > 0
+	})
 }
 
 // removalFacts returns the last few removals of voters that overlap a period.

@@ -28,3 +28,15 @@ func TestAHazardComesFirstOnlyIfItCanBeTheCause(t *testing.T) {
 	require.Equal(t, "Found.", told(NoRecovery, time.Second))
 	require.Equal(t, "Found.", told(StaleRead, 5*time.Second))
 }
+
+func TestAHazardOfMemberChangesNeedsOne(t *testing.T) {
+	test := &history.Test{Hazards: []history.Hazard{{Setting: "check", Value: "false", NeedsMemberChange: true}}}
+	erased := history.Fault{Began: 2 * time.Second, Took: history.Impact{Erased: []string{"n2"}}}
+	for name, notes := range map[string]*history.Notes{
+		"confirmed":   {Test: test, Memberships: []history.Said[history.Members]{{At: 2 * time.Second}}},
+		"unconfirmed": {Test: test, Faults: []history.Fault{erased}},
+	} {
+		require.Empty(t, hazardSentences(notes, time.Second, true), name)
+		require.Len(t, hazardSentences(notes, 3*time.Second, true), 1, name)
+	}
+}

@@ -18,7 +18,7 @@ var hazards = []history.Hazard{{
 	Setting: "pre-vote", Value: "false", OnlyOutages: true,
 	Reason: "a member that returns from a partition deposes a healthy leader",
 }, {
-	Setting: "strict-reconfig-check", Value: "false", OnlyOutages: true,
+	Setting: "strict-reconfig-check", Value: "false", OnlyOutages: true, NeedsMemberChange: true,
 	Reason: "etcd accepts a change of membership that loses the quorum",
 }}
 
