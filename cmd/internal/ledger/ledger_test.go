@@ -120,9 +120,7 @@ func TestSizeIsBounded(t *testing.T) {
 		for i := range 1000 {
 			point := fmt.Sprint("storage.mvcc.watchableStore.syncWatchersLoop.select.", i)
 			l.Overlaps[first][point], l.Failpoints[point] = counts, true
-			if i < 250 { // no operation has more of them in its own code
-				l.Inside[first][point] = counts
-			}
+			l.Inside[first][point] = counts
 		}
 	}
 	for i := range 2 * maxSettings {
@@ -147,7 +145,7 @@ func TestSizeIsBounded(t *testing.T) {
 	require.NoError(t, reports.ReplaceFile(path, l.Encode))
 	info, err := os.Stat(path)
 	require.NoError(t, err)
-	require.Less(t, info.Size(), int64(16<<20))
+	require.Less(t, info.Size(), int64(maxBytes/2), "even two full tables of overlaps are far from what cannot be read")
 }
 
 func TestTheSizeLimitIsNamed(t *testing.T) {
