@@ -40,7 +40,7 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 		if f.Mild {
 			about = "whose answer is wrong"
 		}
-		result := contradictionResult(h, anomaly, f, len(r.Calls), about)
+		result := contradictionResult(h, anomaly, f, r.Counts.Calls, about)
 		if !f.Mild {
 			result = checkutil.WithCaveat(h, result)
 		}
@@ -62,24 +62,17 @@ func replayCoverage(r *replay.Replay) checking.Result {
 	switch {
 	case r.Undecided != "":
 		return undecidedReplay(r)
-	case len(r.Changes) == 0:
+	case r.Counts.Changes == 0:
 		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "nothing was changed, so the answers prove nothing: let clients write, too"}
-	}
-	read := 0
-	for _, c := range r.Calls {
-		if c.Kind == history.OK && c.Op.Range != nil && len(c.Result.KVs) > 0 {
-			read++
-		}
-	}
-	if read == 0 {
+	case r.Counts.Reads == 0:
 		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no key was ever read, so no change was observed: use a longer run"}
 	}
 	why := fmt.Sprintf("%s of the store match the changes that clients requested (%d of them indeterminate), and each of "+
 		"%s matches the state at its revision",
-		prose.Count(len(r.Changes), "revision"), r.Doubts, prose.Count(len(r.Calls), "answer"))
-	tally := checking.NewTally(len(r.Calls), "call", r.Excused)
+		prose.Count(r.Counts.Changes, "revision"), r.Doubts, prose.Count(r.Counts.Calls, "answer"))
+	tally := checking.NewTally(r.Counts.Calls, "call", r.Excused)
 	if r.Skipped > 0 {
 		return tally.WithUndecided(int(r.Skipped)).Unknownf("%s", skippedClause(r)).Because(checking.TestedTooLittle)
 	}
@@ -115,7 +108,7 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 	rest := watchCoverage(r, events)
 	var found []checking.Violation
 	add := func(f *replay.Finding, g replay.Guarantee, variant string, passed bool) {
-		result := contradictionResult(h, checking.BrokenWatch, f, len(r.Calls), "of a watch that received the wrong events")
+		result := contradictionResult(h, checking.BrokenWatch, f, r.Counts.Calls, "of a watch that received the wrong events")
 		result.Why += fmt.Sprintf(" (%s)", g)
 		result.Findings[0].Variant = variant
 		found = append(found, checking.Violation{Result: result, Continued: passed})
@@ -169,14 +162,9 @@ func watchCoverage(r *replay.Replay, events int) checking.Result {
 		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no watch received an event that could be checked: use a longer run"}
 	}
-	n := 0
-	for _, c := range r.Calls {
-		if c.Kind == history.OK && c.Op.Watch != nil {
-			n++
-		}
-	}
-	return checking.NewTally(n, "stream", r.ExcusedWatches).Passf(
-		"%d watches received every change, once and in order: %s were compared", n, prose.Count(events, "event"))
+	return checking.NewTally(r.Counts.Watches, "stream", r.ExcusedWatches).Passf(
+		"%d watches received every change, once and in order: %s were compared",
+		r.Counts.Watches, prose.Count(events, "event"))
 }
 
 // finished reports whether a history is complete, as opposed to that of a run that was cut short.
@@ -205,13 +193,14 @@ func (s *replayCache) take(ctx context.Context, h *history.History, memory uint6
 	}
 	// A replay holds each call and each change, decoded. Its searches have fixed bounds.
 	b := budget.New(ctx, memory)
-	for c := range checkutil.Budgeted(b, 2*checkutil.OpBytes, h.Calls()) {
+	const callBytes = 256
+	for c := range checkutil.Budgeted(b, callBytes, h.Calls()) {
 		b.Reserve(3 * (len(c.Asked().Text()) + len(c.Answer().Text())))
 	}
 	if err := b.Err(); err != nil {
 		return nil, err
 	}
-	made, err := replay.Of(ctx, h)
+	made, err := replay.Check(ctx, h)
 	if err == nil && ctx.Err() == nil {
 		s.replay, s.of, s.events = made, h, h.Len()
 	}

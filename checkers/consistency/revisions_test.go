@@ -88,10 +88,10 @@ func TestReplayCacheIsPerHistory(t *testing.T) {
 	require.NotSame(t, take(h), take(checktest.HistoryOf(t, put)))
 
 	whole := take(h)
-	require.Len(t, whole.Calls, 1)
+	require.Equal(t, 1, whole.Counts.Calls)
 	require.NoError(t, h.Append(history.Event{At: checktest.Millis(2), Process: 9, Kind: history.Invoke, F: "range", Node: "n1",
 		Value: json.RawMessage(`{"range":{"key":"a"}}`)}))
-	require.Len(t, take(h).Calls, 2)
+	require.Equal(t, 2, take(h).Counts.Calls)
 }
 
 // A tolerated early expiry leaves the verdict valid, because everything else is checked.

@@ -36,22 +36,22 @@ var beams = []strategy{
 	{width: 256, guesses: 2048}, {width: maxWorlds, guesses: 2048, sparing: true},
 }
 
-// replay tries the strategies until one decides.
-func replay(ctx context.Context, calls []Call, run conditions) *Replay {
-	r := replayWith(ctx, calls, run, strategy{quick: true})
+// decide tries the strategies until one decides.
+func decide(ctx context.Context, in *index, run conditions) *Replay {
+	r := attempt(ctx, in, run, strategy{quick: true})
 	if !r.crowded || findings(r.Findings).stopped() {
 		return r
 	}
 	half, cancel := halfOf(ctx) // a beam cannot prove a violation, so it must leave time for that
 	defer cancel()
-	beam := replayWith(half, calls, run, beams[0])
-	if beam.completes(r) {
+	beam := attempt(half, in, run, beams[0])
+	if beam.completes(r) || beam.provedLocally(half, in, r) {
 		return beam
 	}
 	if ctx.Err() != nil {
 		return r
 	}
-	r = replayWith(ctx, calls, run, strategy{})
+	r = attempt(ctx, in, run, strategy{})
 	if !r.crowded || findings(r.Findings).stopped() || findings(r.Findings).of(wrongRead) != nil {
 		return r
 	}
@@ -60,7 +60,7 @@ func replay(ctx context.Context, calls []Call, run conditions) *Replay {
 		if len(wider) == 0 || ctx.Err() != nil {
 			return r
 		}
-		beam = replayWith(ctx, calls, run, wider[0])
+		beam = attempt(ctx, in, run, wider[0])
 	}
 	return beam
 }
@@ -76,15 +76,21 @@ func halfOf(ctx context.Context) (context.Context, context.CancelFunc) {
 // completes reports whether a beam explains the whole history, including the watches, except for the kinds of
 // findings that a replay of all worlds has proved.
 func (r *Replay) completes(proved *Replay) bool {
-	within := func(some, all findings) bool { return len(some.common(all)) == len(some) }
-	if r.Undecided != "" || findings(r.Findings).stopped() || !within(r.Findings, proved.Findings) {
+	if !r.finished() || len(findings(r.Findings).without(proved.Findings)) > 0 {
 		return false
 	}
-	beam, all := *r, *proved // Watches changes its receiver
+	beam := *r // Watches changes its receiver
 	beam.Watches()
+	if len(beam.Breaks) == 0 && beam.Silent == nil {
+		return true
+	}
+	all := *proved
 	all.Watches()
-	return within(beam.Breaks, all.Breaks) && (beam.Silent == nil || all.Silent != nil)
+	return len(findings(beam.Breaks).without(all.Breaks)) == 0 && (beam.Silent == nil || all.Silent != nil)
 }
+
+// finished reports whether a replay has checked the whole history.
+func (r *Replay) finished() bool { return r.Undecided == "" && !findings(r.Findings).stopped() }
 
 // reservations returns the indeterminate writes that are the only explanation of some revision.
 func (p *plan) reservations() map[int]bool {
@@ -150,7 +156,7 @@ func (p *plan) distance(at int64, store *mvcc.Store, key string) float64 {
 		return float64(needed) / (float64(e.blind[until]-e.blind[at]) + 0.5)
 	}
 	var puts int64
-	for _, f := range factsFrom(e.facts[key], stateSlot(at)) {
+	for f := range e.factsFrom(key, stateSlot(at)) {
 		switch kv := f.kv; {
 		case f.written() && f.exists:
 			puts++
@@ -174,7 +180,7 @@ func (p *plan) distance(at int64, store *mvcc.Store, key string) float64 {
 			}
 		case now.Create != kv.Create:
 			return unreachable
-		case len(p.made[kv.Mod]) == 0: // the observed put is not among the acknowledged ones
+		case !p.acknowledged(kv.Mod): // the observed put is not among the acknowledged ones
 			return share(kv.Version-now.Version-puts-1, kv.Mod-1)
 		default:
 			return share(kv.Version-now.Version-puts, kv.Mod)

@@ -43,7 +43,7 @@ func (all markLimits) accumulated() markLimits {
 // markLimitsOf returns two upper bounds on the mark. The first covers all compactions. The second covers only those by
 // faults and by the store itself, whose revisions are not recorded. If it is unknown whether the store compacts itself,
 // it is assumed to do so once an answer has no other explanation.
-func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
+func markLimitsOf(calls []call, run conditions) (all, unrecorded markLimits) {
 	for _, f := range run.faults {
 		if !f.Took.Past {
 			continue
@@ -75,7 +75,7 @@ func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
 	}
 	if run.autoCompaction == autoCompactionUnknown {
 		unrecorded = markLimits{{0, math.MaxInt64}}
-		if slices.ContainsFunc(calls, func(c Call) bool { return c.reportedMark() > all.by(c.End) }) {
+		if slices.ContainsFunc(calls, func(c call) bool { return c.reportedMark() > all.by(c.End) }) {
 			all = unrecorded
 		}
 	}
@@ -83,7 +83,7 @@ func markLimitsOf(calls []Call, run conditions) (all, unrecorded markLimits) {
 }
 
 // reportedMark returns the lower bound on the mark that a call's "compacted" error implies, or 0 for other calls.
-func (c Call) reportedMark() int64 {
+func (c call) reportedMark() int64 {
 	if c.Result.Watched != nil {
 		return c.Result.Watched.Compacted
 	}
@@ -102,7 +102,7 @@ func (c Call) reportedMark() int64 {
 // markBound is a call that bounds the mark by a revision at some point of its window.
 type markBound struct {
 	window
-	call     *Call
+	call     *call
 	revision int64
 }
 
@@ -155,7 +155,7 @@ func (s *past) checkCompactions() (first *Finding) {
 	for _, a := range atLeast {
 		mark, why := s.markAt(a, compactions)
 		if why != "" {
-			f := &Finding{Variant: futureCompaction, Why: answered(*a.call) + ", but " + why, Calls: []Call{*a.call}}
+			f := &Finding{Variant: futureCompaction, Why: answered(*a.call) + ", but " + why, Calls: proof(*a.call)}
 			if a.call.Kind == history.Fail {
 				f.Variant = refusedAs + history.Compacted
 			}
@@ -167,7 +167,7 @@ func (s *past) checkCompactions() (first *Finding) {
 		}
 		for _, b := range latest[below-1] {
 			if !b.first.within(a.last) {
-				first = firstOf(first, &Finding{Variant: compactionIgnored, Calls: []Call{*a.call, *b.call}, Why: fmt.Sprintf(
+				first = firstOf(first, &Finding{Variant: compactionIgnored, Calls: proof(*a.call, *b.call), Why: fmt.Sprintf(
 					"%s, but the store was already compacted to revision %d: %s", answered(*b.call), mark, answered(*a.call))})
 			}
 		}
@@ -209,7 +209,7 @@ func repeated(a markBound, before []markBound) *Finding {
 			break
 		}
 		if b.call.Op.Compact > 0 {
-			return &Finding{Variant: compactionIgnored, Calls: []Call{*b.call, *a.call}, Why: fmt.Sprintf(
+			return &Finding{Variant: compactionIgnored, Calls: proof(*b.call, *a.call), Why: fmt.Sprintf(
 				"%s, but a store compacts to a revision only once: %s", answered(*a.call), answered(*b.call))}
 		}
 	}

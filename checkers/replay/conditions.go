@@ -62,7 +62,7 @@ func (c conditions) ttl(seconds int64) time.Duration {
 }
 
 // expiry returns the earliest time at which a lease can expire after a call gave it a TTL in seconds.
-func (c conditions) expiry(call Call, ttl int64) time.Duration {
+func (c conditions) expiry(call call, ttl int64) time.Duration {
 	at := call.Begin + c.ttl(ttl)
 	if w, ok := c.excuses.Find(excuse.ClockFault, call.Node, call.Begin, at); ok {
 		c.excuses.Count(excuse.ClockFault, call.Index)

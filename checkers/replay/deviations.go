@@ -12,19 +12,19 @@ import (
 // bug exactly does not rule out a world, so the rest of the history is still checked.
 
 // compare describes how an answer differs from the expected one, or returns "". Deviations are recorded in the world.
-func (w *world) compare(c Call, want mvcc.Result) string {
-	if want.Differs(c.Op, c.Result) == "" {
+func (w *world) compare(c call, want mvcc.Result) string {
+	if want.Differs(*c.Op, *c.Result) == "" {
 		return ""
 	}
 	met := w.deviations
-	repaired := mapRanges(c.Op, c.Result, want, func(op mvcc.Op, got, want mvcc.Result) mvcc.Result {
+	repaired := mapRanges(*c.Op, *c.Result, want, func(op mvcc.Op, got, want mvcc.Result) mvcc.Result {
 		why := want.Differs(op, got)
 		if why == "" {
 			return got
 		}
 		note := func(variant, format string) {
 			met = met.with(&Finding{
-				Variant: variant, Passed: true, Mild: true, Calls: []Call{c},
+				Variant: variant, Passed: true, Mild: true, Calls: proof(c),
 				Why: fmt.Sprintf(format, c.Node, op, seconds(c.End), why),
 			})
 		}
@@ -39,7 +39,7 @@ func (w *world) compare(c Call, want mvcc.Result) string {
 		}
 		return got
 	})
-	if why := want.Differs(c.Op, repaired); why != "" {
+	if why := want.Differs(*c.Op, repaired); why != "" {
 		return why
 	}
 	w.deviations = met

@@ -42,24 +42,27 @@ func (p *plan) noteAmbiguity(at int64, worlds []*world) {
 type past struct {
 	*plan
 	*timeline
-	states    map[string][]keyState
-	changes   []Change
-	ambiguous map[int64]ambiguity
+	states  map[string][]keyState
+	changes []*change
+	since   int64 // the ambiguous changes up to this revision are left open
+}
+
+// ambiguityOf returns what is known of a change that is left open, and whether it is.
+func (s *past) ambiguityOf(c *change) (ambiguity, bool) {
+	switch {
+	case c.Revision > s.since:
+		return ambiguity{}, false
+	case c.skipped:
+		return ambiguity{all: true}, true
+	}
+	a, ok := s.ambiguous[c.Revision]
+	return a, ok
 }
 
 // pastOf returns the past of a world. The world's version of an ambiguous change counts only after revision since.
 func (p *plan) pastOf(w *world, since int64) *past {
-	s := &past{plan: p, changes: w.changes(), ambiguous: map[int64]ambiguity{}}
-	for revision, a := range p.ambiguous {
-		if revision <= since {
-			s.ambiguous[revision] = a
-		}
-	}
-	for i := range s.changes {
-		c := &s.changes[i]
-		c.Unsure = c.Unsure && c.Revision <= since
-	}
-	s.timeline = newTimeline(p, s.changes)
+	s := &past{plan: p, changes: w.changes(), since: since}
+	s.timeline = newTimeline(p, s.changes, since)
 	s.markReached()
 	return s
 }
@@ -118,7 +121,7 @@ func firstOf(findings ...*Finding) (first *Finding) {
 }
 
 // answered describes a call and its outcome.
-func answered(c Call) string {
+func answered(c call) string {
 	if c.Kind == history.Fail {
 		return fmt.Sprintf("%s refused \"%s\" with %q at %s", c.Node, c.Op, c.Err, seconds(c.End))
 	}

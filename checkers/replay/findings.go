@@ -94,6 +94,11 @@ func (all findings) common(others findings) findings {
 	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.of(f.Variant) == nil })
 }
 
+// without returns the findings whose variants are not among the others.
+func (all findings) without(others findings) findings {
+	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.of(f.Variant) != nil })
+}
+
 // stopped reports whether any finding stopped the check.
 func (all findings) stopped() bool {
 	return slices.ContainsFunc(all, func(f *Finding) bool { return !f.Passed })

@@ -18,7 +18,7 @@ var flawReasons = []string{
 
 // checkRequests looks for answers that are wrong in any state: a flawed request that was accepted, or a request that
 // was refused for a flaw which it does not have.
-func checkRequests(calls []Call, run conditions) (found findings) {
+func checkRequests(calls []call, run conditions) (found findings) {
 	configurable := func(reason string) bool {
 		return run.mayHaveCustomLimits && (reason == mvcc.TooManyOps || reason == mvcc.TooLarge)
 	}
@@ -35,10 +35,10 @@ func checkRequests(calls []Call, run conditions) (found findings) {
 	return found
 }
 
-func acceptedFlaw(c Call, flaw string) (found findings) {
+func acceptedFlaw(c call, flaw string) (found findings) {
 	finding := func(variant, why string) *Finding {
 		return &Finding{
-			Variant: cmp.Or(variant, acceptedDespite+hyphenated(flaw)), Passed: true, Mild: variant != "", Calls: []Call{c},
+			Variant: cmp.Or(variant, acceptedDespite+hyphenated(flaw)), Passed: true, Mild: variant != "", Calls: proof(c),
 			Why: fmt.Sprintf("%s, but must refuse it with %q%s", answered(c), flaw, why),
 		}
 	}
@@ -61,9 +61,9 @@ func acceptedFlaw(c Call, flaw string) (found findings) {
 func openEnded(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
 
 // wrongRefusal describes a refusal with a false reason. A refusal changes nothing, so the check can continue.
-func wrongRefusal(c Call, why string) *Finding {
+func wrongRefusal(c call, why string) *Finding {
 	return &Finding{
-		Variant: refusedAs + hyphenated(c.Err), Passed: true, Calls: []Call{c}, Why: answered(c) + ", but " + why,
+		Variant: refusedAs + hyphenated(c.Err), Passed: true, Calls: proof(c), Why: answered(c) + ", but " + why,
 	}
 }
 

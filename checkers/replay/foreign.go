@@ -17,7 +17,7 @@ type foreign struct {
 	// spans has the revisions that each watch has received completely.
 	spans []watchedSpan
 	// wholes are the reads of all keys, sorted by the revision that they read.
-	wholes []*Call
+	wholes []*call
 }
 
 type watchedSpan struct {
@@ -40,7 +40,7 @@ func foreignRevisions(h *history.History) map[int64]bool {
 	return revisions
 }
 
-func newForeign(p *plan) *foreign {
+func newForeign(p *index) *foreign {
 	f := &foreign{passed: make([]bool, p.last+1)}
 	until := make(map[int64]int64) // by start revision: the last revision that such a watch received
 	for _, c := range p.calls {
@@ -69,7 +69,7 @@ func newForeign(p *plan) *foreign {
 		reach = max(reach, until[at])
 		f.passed[at] = at < reach
 	}
-	for _, i := range p.reads {
+	for _, i := range p.allReads {
 		if p.hasAll(p.calls[i]) {
 			f.wholes = append(f.wholes, &p.calls[i])
 		}
@@ -85,7 +85,7 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 	store.Revision = at
 	next = []*world{{
 		store: &store, used: w.used, deviations: w.deviations,
-		last: &changeList{Change{Revision: at, By: Call{Index: -1}}, w.last},
+		last: &change{Revision: at, By: noCall, before: w.last},
 	}}
 	// A beam needs only one world that fits all answers, so it may rely on every watch and on the other workloads.
 	beam := p.width > 0
@@ -93,14 +93,14 @@ func (p *plan) guessShared(at int64, w *world, trusting bool) (next []*world) {
 		return next
 	}
 	return append(next, slices.DeleteFunc(p.guess(at, w, trusting), func(one *world) bool {
-		return p.foreign.refutes(one.last.Change) || beam && p.foreign.unseen(one.last.Change)
+		return p.foreign.refutes(one.last) || beam && p.foreign.unseen(one.last)
 	})...)
 }
 
 // refutes reports whether the next read of all keys contradicts a change: it shows one of the changed keys with an
 // older modification revision.
-func (f *foreign) refutes(c Change) bool {
-	i, _ := slices.BinarySearchFunc(f.wholes, c.Revision, func(read *Call, at int64) int {
+func (f *foreign) refutes(c *change) bool {
+	i, _ := slices.BinarySearchFunc(f.wholes, c.Revision, func(read *call, at int64) int {
 		return cmp.Compare(read.readRevision(), at)
 	})
 	return i < len(f.wholes) && slices.ContainsFunc(f.wholes[i].Result.KVs, func(kv mvcc.KV) bool {
@@ -109,7 +109,7 @@ func (f *foreign) refutes(c Change) bool {
 }
 
 // unseen takes a change that no watch has received, and reports whether some watch should have received it.
-func (f *foreign) unseen(c Change) bool {
+func (f *foreign) unseen(c *change) bool {
 	return slices.ContainsFunc(f.spans, func(s watchedSpan) bool {
 		return s.from <= c.Revision && c.Revision < s.until &&
 			slices.ContainsFunc(c.Events, func(e mvcc.Event) bool { return wants(s.asked, e) })

@@ -22,39 +22,47 @@ import (
 //
 // A beam leaves out more, which is why it cannot prove a violation.
 func (p *plan) guess(at int64, w *world, trusting bool) (next []*world) {
-	fits := func(one *world) bool {
-		for _, kv := range p.hints[at] {
-			if now, ok := one.store.Get(kv.Key); !ok || !now.Is(kv) {
-				return false
-			}
-		}
-		if !trusting {
-			return true
-		}
-		for key, e := range p.watchEvents[at] {
-			now, ok := one.store.Get(key)
-			if e.Deleted == ok || ok && !now.Is(e.KV) {
-				return false
-			}
-		}
-		return true
-	}
-	next = slices.DeleteFunc(p.candidates(at, w, trusting), func(one *world) bool { return !fits(one) })
-	seen := map[int64]bool{}
+	next = p.candidates(at, w, trusting)
+	var seen []int64
 	for _, kv := range w.store.Leased() {
-		if seen[kv.Lease] || !p.mayHaveEnded(kv.Lease, at) {
+		if slices.Contains(seen, kv.Lease) || !p.mayHaveEnded(kv.Lease, at) {
 			continue
 		}
-		seen[kv.Lease] = true
+		seen = append(seen, kv.Lease)
 		after := *w.store // a shallow copy suffices: the store is copy-on-write
-		one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
-		one.store.End(kv.Lease)
-		one.recordChange(w.store, Call{Index: -1, Op: mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}})
-		if fits(one) {
-			next = append(next, one)
+		after.End(kv.Lease)
+		if p.fits(&after, trusting) {
+			revoke := &mvcc.Op{Revoke: &mvcc.Lease{ID: kv.Lease}}
+			next = append(next, w.successor(after, &call{Index: -1, Op: revoke, Result: noResult}))
 		}
 	}
 	return next
+}
+
+// fits reports whether a store has what the answers, and if trusting is set the watches, show of its last revision.
+func (p *plan) fits(store *mvcc.Store, trusting bool) bool {
+	for _, kv := range p.hints[store.Revision] {
+		if now, ok := store.Get(kv.Key); !ok || !now.Is(kv) {
+			return false
+		}
+	}
+	if !trusting {
+		return true
+	}
+	for key, e := range p.watchEvents[store.Revision] {
+		now, ok := store.Get(key)
+		if e.Deleted == ok || ok && !now.Is(e.KV) {
+			return false
+		}
+	}
+	return true
+}
+
+// successor returns the world in which a call has led to the given state.
+func (w *world) successor(after mvcc.Store, by *call) *world {
+	one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
+	one.recordChange(w.store, by)
+	return one
 }
 
 // manyGuesses is a threshold: with this many candidates, only one of each group of similar changes is tried. Changes
@@ -80,33 +88,40 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 			same[p.shapes[place]] = -1
 		}
 		c := p.calls[p.indeterminate[place]]
-		results, ok := outcomes(c.Op, w.store)
+		results, ok := outcomes(*c.Op, w.store)
 		p.tooManyOutcomes = p.tooManyOutcomes || !ok
 		for _, told := range results {
 			after := *w.store // a shallow copy suffices: the store is copy-on-write
-			var err error
-			c.Result, err = after.ApplyAs(c.Op, told)
+			result, err := after.ApplyAs(*c.Op, told)
 			if err != nil || after.Revision != at {
 				continue
 			}
-			one := &world{store: &after, last: w.last, used: w.used, deviations: w.deviations}
 			if many > 1 {
-				one.store.Forget()
-			} else {
+				after.Forget()
+			}
+			if !p.fits(&after, trusting) {
+				continue
+			}
+			by := c
+			by.Result = new(result)
+			one := w.successor(after, &by)
+			if many <= 1 {
 				one.used = w.used.with(place)
 			}
-			one.recordChange(w.store, c)
 			next = append(next, one)
 		}
 	}
 	return next
 }
 
+// oneOutcome is the only outcome of an operation that compares no unknown value. It must not be changed.
+var oneOutcome = []mvcc.Result{{}}
+
 // outcomes returns one result for each path that an operation can take through its nested transactions. There are
 // several only if it compares unknown values. Their number can be exponential, so it gives up beyond [maxWorlds].
 func outcomes(op mvcc.Op, state *mvcc.Store) (all []mvcc.Result, ok bool) {
 	if !comparesUnknown(op, state) {
-		return []mvcc.Result{{}}, true
+		return oneOutcome, true
 	}
 	for _, told := range []mvcc.Result{{}, {Succeeded: true}} {
 		got, err := state.ApplyAs(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}}, told) // changes nothing
@@ -145,9 +160,8 @@ func comparesUnknown(op mvcc.Op, state *mvcc.Store) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(slices.Concat(op.Txn.Then, op.Txn.Else), func(inner mvcc.Op) bool {
-		return comparesUnknown(inner, state)
-	})
+	compares := func(inner mvcc.Op) bool { return comparesUnknown(inner, state) }
+	return slices.ContainsFunc(op.Txn.Then, compares) || slices.ContainsFunc(op.Txn.Else, compares)
 }
 
 // possibleMakers returns the indeterminate calls that may have made revision at, as indices into p.indeterminate. A
@@ -156,7 +170,7 @@ func (p *plan) possibleMakers(at int64, w *world, trusting bool) (able []int) {
 	invoked := p.invokedBy(at)
 	unable := func(place int) bool {
 		op := p.calls[p.indeterminate[place]].Op
-		return place >= invoked || w.used.has(place) || op.Revoke != nil || !p.fitsHints(op, at, trusting)
+		return place >= invoked || w.used.has(place) || op.Revoke != nil || !p.fitsHints(*op, at, trusting)
 	}
 	if kv, ok := p.shownAt(at, trusting); ok {
 		return slices.DeleteFunc(p.writersOf(kv), unable)
@@ -186,10 +200,10 @@ func (p *plan) shownAt(at int64, trusting bool) (kv mvcc.KV, ok bool) {
 	return kv, ok
 }
 
-func (p *plan) indexWriters() {
+func (p *index) indexWriters() {
 	p.writers = map[[2]string][]int{}
 	for place, i := range p.indeterminate {
-		for _, op := range leaves(p.calls[i].Op) {
+		for op := range leaves(*p.calls[i].Op) {
 			if op.Put != nil {
 				written := [2]string{op.Put.Key, putAt(op.Put, 0).Value}
 				p.writers[written] = append(p.writers[written], place)
@@ -245,28 +259,11 @@ func (p *plan) fitsHints(op mvcc.Op, at int64, trusting bool) bool {
 	return true
 }
 
-// keysOf returns the keys that an operation can set.
-func keysOf(op mvcc.Op) (keys []string) {
-	if op.Put != nil && op.Put.Key != "" {
-		return []string{op.Put.Key}
-	}
-	if op.Txn != nil {
-		for _, inner := range slices.Concat(op.Txn.Then, op.Txn.Else) {
-			keys = append(keys, keysOf(inner)...)
-		}
-	}
-	return keys
-}
-
 // sets reports whether an operation can have written the given key and value.
 func sets(op mvcc.Op, kv mvcc.KV) bool {
-	switch {
-	case op.Put != nil:
-		return op.Put.Key == kv.Key && (op.Put.KeepValue || op.Put.Value == kv.Value)
-	case op.Txn != nil:
-		return slices.ContainsFunc(slices.Concat(op.Txn.Then, op.Txn.Else), func(op mvcc.Op) bool { return sets(op, kv) })
-	}
-	return false
+	return hasLeaf(op, func(op mvcc.Op) bool {
+		return op.Put != nil && op.Put.Key == kv.Key && (op.Put.KeepValue || op.Put.Value == kv.Value)
+	})
 }
 
 // mayHaveEnded reports whether a lease can have been revoked or have expired by a revision.
@@ -279,8 +276,6 @@ func (p *plan) mayHaveEnded(lease, at int64) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(p.indeterminate, func(i int) bool {
-		c := p.calls[i]
-		return c.Op.Revoke != nil && c.Op.Revoke.ID == lease && c.Begin <= p.firstShown[at]
-	})
+	began, ok := p.mayRevoke[lease]
+	return ok && began <= p.firstShown[at]
 }

@@ -9,8 +9,8 @@ import (
 
 // explain returns the rule of the known bug that can have ended a lease between two times, although a call had promised
 // more, or nil.
-func (s *past) explain(l *leaseLog, promise *Call, alive, gone time.Duration) *excuse.Rule {
-	renewal := func(c *Call) excuse.Renewal { return excuse.Renewal{Node: c.Node, Sent: c.Begin, Answered: c.End} }
+func (s *past) explain(l *leaseLog, promise *call, alive, gone time.Duration) *excuse.Rule {
+	renewal := func(c *call) excuse.Renewal { return excuse.Renewal{Node: c.Node, Sent: c.Begin, Answered: c.End} }
 	e := excuse.Expiry{Promise: renewal(promise), TTL: s.ttl(s.minTTL[l.id]), Alive: alive, Gone: gone}
 	if promise.Op.KeepAlive != nil {
 		e.Renewed = s.ttl(promise.Result.TTL)
@@ -25,7 +25,7 @@ func (s *past) explain(l *leaseLog, promise *Call, alive, gone time.Duration) *e
 
 // attribute gives the finding of a dead end the variant of a known bug, if the history has that bug's precondition. It
 // then returns the call whose promise was broken.
-func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *Call) {
+func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *call) {
 	var rule *excuse.Rule
 	step, gone := stuck.step, stuck.step.last.at
 	switch {
@@ -61,9 +61,9 @@ func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *Call
 // endedByPredecessor reports whether the lease of a grant or keep-alive, found missing at some time, replaced one with
 // the same ID that was due to expire before the leader had applied the new grant. The leader revokes an expired lease
 // by its ID alone, so its request may end the new lease (etcdserver/server.go, revokeExpiredLeases).
-func (s *past) endedByPredecessor(l *leaseLog, c *Call, missing time.Duration) bool {
+func (s *past) endedByPredecessor(l *leaseLog, c *call, missing time.Duration) bool {
 	steps := slices.Concat(l.steps, l.grants)
-	var grant *Call
+	var grant *call
 	for _, step := range steps {
 		if step.kind == stepGranted && step.call.Begin <= c.Begin && (grant == nil || step.call.Begin > grant.Begin) {
 			grant = step.call
@@ -85,7 +85,7 @@ func (s *past) endedByPredecessor(l *leaseLog, c *Call, missing time.Duration) b
 }
 
 // current reports whether a call's node had applied all that was committed before the call began.
-func (c Call) current() bool { return c.ordered() && !c.serializable() }
+func (c call) current() bool { return c.ordered() && !c.serializable() }
 
 // antedateFastRenewals lets a keep-alive at the leader take effect before its call began, if the lease had ended by
 // then and the leader had not shown that yet. The keep-alive is then a stale read of the leader's own state. It reports
@@ -111,7 +111,7 @@ func (s *past) antedateFastRenewals(l *leaseLog, until time.Duration) (antedated
 }
 
 // shownBefore returns the point that a call's node had certainly reached, for one lease, when the call began.
-func (s *past) shownBefore(c *Call, lease int64) (shown point) {
+func (s *past) shownBefore(c *call, lease int64) (shown point) {
 	for i := range s.calls {
 		earlier := &s.calls[i]
 		if earlier.Node != c.Node || earlier.End >= c.Begin || !earlier.ordered() {

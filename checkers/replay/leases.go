@@ -29,7 +29,7 @@ const (
 type leaseStep struct {
 	window
 	kind   stepKind
-	call   *Call         // its Index is -1 if the step is the deletion of the lease's keys
+	call   *call         // its Index is -1 if the step is the deletion of the lease's keys
 	expiry time.Duration // the earliest after a grant or a renewal
 }
 
@@ -39,7 +39,7 @@ func (s leaseStep) fits(exists bool) bool {
 }
 
 // grantedTTL returns the TTL in the answer to a grant or, if there is none, the one that was asked for.
-func (c Call) grantedTTL() int64 { return cmp.Or(c.Result.TTL, c.Op.Grant.TTL) }
+func (c call) grantedTTL() int64 { return cmp.Or(c.Result.TTL, c.Op.Grant.TTL) }
 
 // leaseLog holds the evidence about one lease ID. An ID can be granted again once its lease has ended.
 type leaseLog struct {
@@ -99,7 +99,7 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 }
 
 // waive ignores the TTL that one grant or keep-alive promised. It reports whether the call had promised one.
-func (l *leaseLog) waive(c *Call) (waived bool) {
+func (l *leaseLog) waive(c *call) (waived bool) {
 	for _, steps := range [][]leaseStep{l.steps, l.grants} {
 		for i := range steps {
 			if step := &steps[i]; step.call == c && step.expiry > c.Begin {
@@ -126,10 +126,9 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 			run.to, run.deleted = revision-1, ended[revision] == id
 		}
 	}
-	for i := range s.changes {
-		c := &s.changes[i]
-		step := leaseStep{window: s.in(Call{End: history.Never}, changeSlot(c.Revision)), kind: stepFound, call: &c.By}
-		if a, ambiguous := s.ambiguous[c.Revision]; ambiguous {
+	for _, c := range s.changes {
+		step := leaseStep{window: s.in(call{End: history.Never}, changeSlot(c.Revision)), kind: stepFound, call: c.By}
+		if a, ambiguous := s.ambiguityOf(c); ambiguous {
 			for key := range attached {
 				if a.all || slices.Contains(a.keys, key) {
 					detach(key, c.Revision)
@@ -166,7 +165,7 @@ func (s *past) logChanges(all leaseLogs) (ended map[int64]int64) {
 }
 
 // logCall adds the evidence from a call.
-func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
+func (s *past) logCall(all leaseLogs, c *call, ended map[int64]int64) {
 	if c.Op.Range != nil || c.Op.Watch != nil || c.Op.Grant != nil && c.Op.Grant.ID == 0 {
 		return
 	}
@@ -213,7 +212,7 @@ func (s *past) logCall(all leaseLogs, c *Call, ended map[int64]int64) {
 	case c.Op.TimeToLive != nil && ok && !stale:
 		all.add(c.Op.TimeToLive.ID, step)
 	case c.ordered():
-		eachExecuted(c.Op, c.Result, func(op mvcc.Op, _ mvcc.Result) {
+		eachExecuted(*c.Op, *c.Result, func(op mvcc.Op, _ mvcc.Result) {
 			if op.Put != nil && op.Put.Lease != 0 {
 				step.window = s.in(*c, changeSlot(c.Revision))
 				all.add(op.Put.Lease, step)
@@ -256,9 +255,9 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 			what += " by " + seconds(culprit.End)
 		}
 	}
-	f := &Finding{Variant: wrongLeaseState, Calls: []Call{culprit}}
+	f := &Finding{Variant: wrongLeaseState, Calls: proof(culprit)}
 	if state.cause != nil && state.cause.Index >= 0 && state.cause.Index != culprit.Index {
-		f.Calls = []Call{*state.cause, culprit}
+		f.Calls = proof(*state.cause, culprit)
 	}
 	switch {
 	case !state.exists && state.cause == nil:
@@ -280,7 +279,8 @@ func (s *past) leaseFinding(id int64, stuck *deadEnd) *Finding {
 }
 
 // firstToShow returns the first answer at or after a revision or, failing that, a watch that received it.
-func (s *past) firstToShow(revision int64) (shown Call) {
+func (s *past) firstToShow(revision int64) (shown call) {
+	shown = call{Op: noCall.Op, Result: noResult}
 	for _, c := range s.calls {
 		if c.ordered() && c.Revision >= revision && c.End == s.firstShown[revision] {
 			return c

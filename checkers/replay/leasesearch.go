@@ -17,7 +17,7 @@ type leaseState struct {
 	point
 	exists  bool
 	expiry  time.Duration // the earliest, while it exists
-	cause   *Call         // set the expiry, or showed that the lease had ended
+	cause   *call         // set the expiry, or showed that the lease had ended
 	next    int           // steps from here on begin too late to be placed yet
 	pending []int         // steps before next that are not placed
 	grants  uint64        // indeterminate grants that were used: see [leaseSearch.grant]

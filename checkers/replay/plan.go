@@ -11,168 +11,58 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// plan indexes the calls by revision, before the replay.
+// plan is the state of one attempt to replay the calls.
 type plan struct {
+	*index
 	conditions
 	strategy
-	calls []Call
-	last  int64           // the highest revision in any answer
-	made  map[int64][]int // by revision: the acknowledged calls that made it, normally one
-	reads []int           // read-only calls, sorted by the revision that they read
-	// revokes are the acknowledged revokes, by the revision that they returned. A revoke made that revision if its
-	// lease had keys.
-	revokes map[int64][]int
-	// grants are the acknowledged grants, by the revision that they returned. No key had that lease ID at that
-	// revision.
-	grants        map[int64][]int
-	indeterminate []int    // indeterminate writes
-	shapes        []string // the shapeOf each indeterminate write
-	// writers indexes the indeterminate writes by the key and value that they may put. A put that keeps the value is
-	// listed under [mvcc.UnknownValue].
-	writers  map[[2]string][]int
-	reserved map[int]bool // see [plan.reservations]; only a beam uses it
-	byKey    *evidence    // see [plan.evidence]
-	// hints and watchEvents describe revisions that no acknowledged call made. hints holds the keys that, according to
-	// answers, were last modified at such a revision. watchEvents holds the events that watches received for it.
-	hints       map[int64][]mvcc.KV
-	watchEvents map[int64]map[string]mvcc.Event
-	// firstShown holds, for each revision, the time at which an answer first showed that revision or a later one.
-	firstShown []time.Duration
+	reserved   map[int]bool            // see [plan.reservations]; only a beam uses it
+	leases     map[int64]time.Duration // by ID: the earliest possible expiry
+	minTTL     map[int64]int64         // by lease: the least TTL of its grants
+	unrecorded markLimits              // from compactions that no client requested
+
+	// The replay changes these as it goes.
+	focus *focusing // nil unless the replay has one
+	reads []int     // those of allReads that are still to be checked
 	// tooManyOutcomes says that a guess has left out a call, because [outcomes] gave up. The true world may be lost.
 	tooManyOutcomes bool
-	leases          map[int64]time.Duration // by ID: the earliest possible expiry
-	keys            []string                // all keys that any call puts
-	minTTL          map[int64]int64         // by lease: the least TTL of its grants
-	unrecorded      markLimits              // from compactions that no client requested
-	foreign         *foreign                // nil unless the store is shared
-
-	// The replay adds these as it goes. mergedAt is the last revision at which worlds were merged or dropped untried.
-	ambiguous  map[int64]ambiguity
-	mergedAt   int64
-	wrongReads findings
+	ambiguous       map[int64]ambiguity
+	mergedAt        int64 // the last revision at which worlds were merged or dropped untried
+	wrongReads      findings
 }
 
-func newPlan(calls []Call, run conditions) *plan {
+func newPlan(in *index, run conditions) *plan {
+	in.build(run.shared)
 	p := &plan{
-		conditions: run, last: firstRevision, minTTL: map[int64]int64{}, ambiguous: map[int64]ambiguity{},
-		calls: calls, made: map[int64][]int{}, revokes: map[int64][]int{}, grants: map[int64][]int{},
-		hints: map[int64][]mvcc.KV{}, watchEvents: map[int64]map[string]mvcc.Event{}, leases: map[int64]time.Duration{},
+		index: in, conditions: run, reads: in.allReads,
+		leases: map[int64]time.Duration{}, minTTL: map[int64]int64{}, ambiguous: map[int64]ambiguity{},
 	}
-	for i, c := range calls {
-		p.keys = append(p.keys, keysOf(c.Op)...)
-		switch {
-		case c.Op.Grant != nil && c.Op.Grant.ID == 0: // no client has learned its ID
-		case c.Op.Grant != nil && c.Kind != history.Fail:
-			if c.Kind == history.OK && c.Revision > 0 {
-				p.grants[c.Revision] = append(p.grants[c.Revision], i)
-				p.last = max(p.last, c.Revision)
-			}
-			ttl := c.grantedTTL()
-			if least, ok := p.minTTL[c.Op.Grant.ID]; !ok || ttl < least {
-				p.minTTL[c.Op.Grant.ID] = ttl
-			}
-			over := run.expiry(c, ttl)
-			if before, ok := p.leases[c.Op.Grant.ID]; !ok || over < before {
-				p.leases[c.Op.Grant.ID] = over
-			}
-		case c.Kind == history.Info && !c.Op.ReadOnly():
-			if c.Op.Put != nil || c.Op.Delete != nil || c.Op.Txn != nil || c.Op.Revoke != nil {
-				p.indeterminate, p.shapes = append(p.indeterminate, i), append(p.shapes, shapeOf(c.Op))
-			}
-		case !c.ordered():
-		case c.Op.Changes(c.Result):
-			p.made[c.Revision] = append(p.made[c.Revision], i)
-			p.last = max(p.last, c.Revision)
-		case c.Op.Compact > 0:
-			p.last = max(p.last, c.Revision)
-		case c.Op.Revoke != nil:
-			p.revokes[c.Revision] = append(p.revokes[c.Revision], i)
-			p.last = max(p.last, c.Revision)
-		default:
-			p.reads = append(p.reads, i)
-			p.last = max(p.last, c.Revision)
+	for _, c := range in.calls {
+		if c.Op.Grant == nil || c.Op.Grant.ID == 0 || c.Kind == history.Fail {
+			continue
 		}
-	}
-	p.indexWriters()
-	p.keys = slices.Compact(slices.Sorted(slices.Values(p.keys)))
-	slices.SortStableFunc(p.reads, func(a, b int) int {
-		return cmp.Compare(calls[a].readRevision(), calls[b].readRevision())
-	})
-	for _, c := range calls {
-		p.collect(c)
-	}
-	p.firstShown = make([]time.Duration, p.last+2)
-	for i := range p.firstShown {
-		p.firstShown[i] = history.Never
-	}
-	for _, c := range calls {
-		if c.ordered() {
-			p.firstShown[c.Revision] = min(p.firstShown[c.Revision], c.End)
+		ttl := c.grantedTTL()
+		if least, ok := p.minTTL[c.Op.Grant.ID]; !ok || ttl < least {
+			p.minTTL[c.Op.Grant.ID] = ttl
 		}
-	}
-	suffixMinima(p.firstShown)
-	if run.shared {
-		p.foreign = newForeign(p)
+		over := run.expiry(c, ttl)
+		if before, ok := p.leases[c.Op.Grant.ID]; !ok || over < before {
+			p.leases[c.Op.Grant.ID] = over
+		}
 	}
 	return p
-}
-
-// suffixMinima replaces each time by the minimum of itself and all later entries.
-func suffixMinima(times []time.Duration) {
-	for i := len(times) - 2; i >= 0; i-- {
-		times[i] = min(times[i], times[i+1])
-	}
-}
-
-// collect collects an answer's evidence about revisions that no acknowledged call made.
-func (p *plan) collect(c Call) {
-	if c.Kind != history.OK {
-		return
-	}
-	p.collectResult(c.Op, c.Result)
-	if c.Result.Watched == nil {
-		return
-	}
-	for _, b := range c.Result.Watched.Batches {
-		for _, e := range b.Events {
-			if len(p.made[e.Mod]) > 0 {
-				continue
-			}
-			if p.watchEvents[e.Mod] == nil {
-				p.watchEvents[e.Mod] = map[string]mvcc.Event{}
-			}
-			p.watchEvents[e.Mod][e.Key] = e
-			p.last = max(p.last, e.Mod)
-		}
-	}
-}
-
-func (p *plan) collectResult(op mvcc.Op, r mvcc.Result) {
-	if op.Range == nil || !op.Range.KeysOnly {
-		for _, kv := range r.KVs {
-			if len(p.made[kv.Mod]) == 0 && len(p.hints[kv.Mod]) < 8 {
-				p.hints[kv.Mod] = append(p.hints[kv.Mod], kv)
-			}
-		}
-	}
-	if op.Txn == nil {
-		return
-	}
-	ops := branch(op.Txn, r)
-	for i, inner := range ops[:min(len(ops), len(r.All))] {
-		p.collectResult(inner, r.All[i])
-	}
 }
 
 // step advances each world to revision at. If no world can advance, it returns a finding. If ctx ends, it returns
 // neither.
 func (p *plan) step(ctx context.Context, at int64, worlds []*world) (next []*world, found *Finding) {
-	if by := p.made[at]; len(by) > 1 {
-		a, b := p.calls[by[0]], p.calls[by[1]]
-		return nil, &Finding{Variant: revisionMadeTwice, Calls: []Call{a, b}, Why: fmt.Sprintf(
+	if again, ok := p.madeAgain[at]; ok {
+		a, b := *p.maker(at), p.calls[again]
+		return nil, &Finding{Variant: revisionMadeTwice, Calls: proof(a, b), Why: fmt.Sprintf(
 			"revision %d was created twice: by %s at %s, and by %s at %s", at, a.Op, a.Node, b.Op, b.Node)}
-	} else if len(by) == 1 {
-		return p.applyAcknowledged(p.calls[by[0]], worlds)
+	}
+	if p.acknowledged(at) {
+		return p.applyAcknowledged(p.maker(at), worlds)
 	}
 	guess := p.guess
 	if p.shared {
@@ -230,52 +120,57 @@ func hasUnknownValue(events mvcc.Events) bool {
 
 // applyAcknowledged applies an acknowledged change to each world, and keeps the worlds that match its answer. If no
 // world matches, it keeps those in which only the results of ranges are wrong.
-func (p *plan) applyAcknowledged(c Call, worlds []*world) (next []*world, found *Finding) {
+func (p *plan) applyAcknowledged(c *call, worlds []*world) (next []*world, found *Finding) {
 	var misread []*world
-	var read *Finding
+	var read, write mismatch
 	for _, w := range worlds {
 		switch why, wrote := w.apply(c); {
 		case why == "":
 			next = append(next, w)
 		case wrote:
 			misread = append(misread, w)
-			if read == nil {
-				read = p.contradiction(c, w, why)
-			}
-		case found == nil:
-			found = p.contradiction(c, w, why)
-			found.Variant = wrongWrite
+			read = cmp.Or(read, mismatch{w, why})
+		default:
+			write = cmp.Or(write, mismatch{w, why})
 		}
 	}
 	if len(next) == 0 {
-		if read == nil {
+		if misread == nil {
+			found = p.contradiction(*c, write.in, write.why)
+			found.Variant = wrongWrite
 			return nil, found
 		}
-		p.passRead(read)
+		p.passRead(p.contradiction(*c, read.in, read.why))
 		next = misread
 	}
 	markUnsure(next)
 	return next, nil
 }
 
+// A mismatch says why an answer does not fit a world. It becomes a finding only if the answer fits no other world.
+type mismatch struct {
+	in  *world
+	why string
+}
+
 // apply applies an acknowledged change. It describes any mismatch with the answer, and reports whether the writes
 // match.
-func (w *world) apply(c Call) (why string, wrote bool) {
-	before := w.store.Clone()
-	want, err := w.store.ApplyAs(c.Op, c.Result)
+func (w *world) apply(c *call) (why string, wrote bool) {
+	before := *w.store // a shallow copy suffices: the store is copy-on-write
+	want, err := w.store.ApplyAs(*c.Op, *c.Result)
 	switch {
 	case err != nil:
 		return "it cannot have been done: " + err.Error(), false
 	case w.store.Revision != c.Revision:
 		return "it changes nothing, but claims to have created that revision", false
 	}
-	w.recordChange(before, c)
-	why = w.compare(c, want)
+	w.recordChange(&before, c)
+	why = w.compare(*c, want)
 	if why == "" {
 		return "", true
 	}
-	writes := mapRanges(c.Op, c.Result, want, func(_ mvcc.Op, _, want mvcc.Result) mvcc.Result { return want })
-	return why, want.Differs(c.Op, writes) == ""
+	writes := mapRanges(*c.Op, *c.Result, want, func(_ mvcc.Op, _, want mvcc.Result) mvcc.Result { return want })
+	return why, want.Differs(*c.Op, writes) == ""
 }
 
 // unexplainedRevision returns the finding for a revision that nothing explains.
@@ -284,7 +179,7 @@ func (p *plan) unexplainedRevision(at int64) *Finding {
 		"then, and no expired lease, can have created it", at)}
 	for _, c := range p.calls {
 		if c.ordered() && c.Revision >= at {
-			f.Calls = []Call{c}
+			f.Calls = proof(c)
 			break
 		}
 	}
@@ -297,9 +192,9 @@ func (p *plan) unexplainedRevision(at int64) *Finding {
 
 // checkReads checks the reads of revision at, and returns the worlds that match them.
 func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
-	if by := p.made[at]; at == firstRevision && len(by) > 0 {
-		c := p.calls[by[0]]
-		return worlds, &Finding{Variant: revisionWentBack, Calls: []Call{c}, Why: fmt.Sprintf(
+	if at == firstRevision && p.acknowledged(at) {
+		c := *p.maker(at)
+		return worlds, &Finding{Variant: revisionWentBack, Calls: proof(c), Why: fmt.Sprintf(
 			"%s claims to have created revision %d, which is the revision of an empty store (%s)", c.Node, at, c.Op)}
 	}
 	fit, lasting := p.checkEndedLeases(at, worlds)
@@ -310,32 +205,33 @@ func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 	for len(p.reads) > 0 && p.calls[p.reads[0]].readRevision() <= at {
 		c := p.calls[p.reads[0]]
 		p.reads = p.reads[1:]
-		var found *Finding
+		var first mismatch
+		changing := false // in the first world that does not fit, the call should have changed something
 		left := slices.DeleteFunc(slices.Clone(worlds), func(w *world) bool {
 			store := *w.store // a shallow copy suffices: the store is copy-on-write
-			want, err := store.ApplyAs(c.Op, c.Result)
+			want, err := store.ApplyAs(*c.Op, *c.Result)
 			why := ""
 			if err != nil {
 				why = err.Error()
 			} else {
 				why = w.compare(c, want)
 			}
-			if why != "" && found == nil {
-				found = p.contradiction(c, w, why)
-				if err != nil || store.Revision != w.store.Revision {
-					found.Variant = wrongWrite // it should have changed something
-				}
+			if why != "" && first.in == nil {
+				first = mismatch{w, why}
+				changing = err != nil || store.Revision != w.store.Revision
 			}
 			return why != ""
 		})
-		if len(left) == 0 {
-			if found.Variant == wrongWrite {
-				return worlds, found
-			}
-			p.passRead(found)
+		if len(left) > 0 {
+			worlds = left
 			continue
 		}
-		worlds = left
+		found := p.contradiction(c, first.in, first.why)
+		if changing {
+			found.Variant = wrongWrite
+			return worlds, found
+		}
+		p.passRead(found)
 	}
 	return worlds, nil
 }
@@ -379,17 +275,17 @@ func (p *plan) passRead(f *Finding) {
 const maxContext = 100
 
 // contradiction returns the finding for an answer that does not match the state, with the last relevant changes.
-func (p *plan) contradiction(c Call, w *world, why string) *Finding {
+func (p *plan) contradiction(c call, w *world, why string) *Finding {
 	f := &Finding{
 		Variant: wrongRead, Why: fmt.Sprintf("%s answered \"%s\" wrongly at %s: %s", c.Node, c.Op, seconds(c.End), why),
 	}
 	for m, n := w.last, 0; m != nil && len(f.Calls) < 2 && (p.wrongReads == nil || n < maxContext); m, n = m.before, n+1 {
-		if m.By.Index >= 0 && m.By.Index != c.Index && touches(c.Op, m.Events) {
-			f.Calls = append(f.Calls, m.By)
+		if m.By.Index >= 0 && m.By.Index != c.Index && touches(*c.Op, m.Events) {
+			f.Calls = append(f.Calls, m.By.expanded())
 		}
 	}
 	slices.Reverse(f.Calls)
-	f.Calls = append(f.Calls, c)
+	f.Calls = append(f.Calls, c.expanded())
 	return f
 }
 

@@ -17,7 +17,7 @@ import (
 //
 // Of all calls that returned before B began, the one with the highest revision gives the strongest bound. One sweep
 // over the calls, sorted by begin and by end, finds it for every B. Serializable reads may be stale, and take no part.
-func checkRealTime(calls []Call) (found findings) {
+func checkRealTime(calls []call) (found findings) {
 	var byEnd, byBegin []int
 	for i, c := range calls {
 		switch {
@@ -32,13 +32,13 @@ func checkRealTime(calls []Call) (found findings) {
 	slices.SortFunc(byBegin, func(a, b int) int { return cmp.Or(cmp.Compare(calls[a].Begin, calls[b].Begin), a-b) })
 	for _, c := range calls {
 		if c.ordered() && c.readRevision() > c.Revision {
-			found = found.with(&Finding{Variant: futureRead, Calls: []Call{c}, Why: fmt.Sprintf(
+			found = found.with(&Finding{Variant: futureRead, Calls: proof(c), Why: fmt.Sprintf(
 				"%s answered %s although the newest revision was %d", c.Node, c.Op, c.Revision)})
 		}
 	}
 	newest := -1 // the completed call with the highest revision
 	next := 0
-	own := map[int]int{} // by process: its newest answer, which precedes its next call even at equal times
+	own := map[int32]int{} // by process: its newest answer, which precedes its next call even at equal times
 	for _, i := range byBegin {
 		c := calls[i]
 		for ; next < len(byEnd) && calls[byEnd[next]].End < c.Begin; next++ {
@@ -58,17 +58,17 @@ func checkRealTime(calls []Call) (found findings) {
 			continue
 		}
 		seen := calls[before]
-		switch made := c.Op.Changes(c.Result); {
+		switch made := c.changes(); {
 		case c.refusedAsFuture() && c.Op.Range.Revision > seen.Revision:
 		case c.refusedAsFuture():
 			found = found.with(&Finding{Variant: refusedAs + hyphenated(c.Err), Why: fmt.Sprintf(
 				"%s said at %s that revision %d was in the future (%s), but %s had answered from revision %d by %s",
 				c.Node, seconds(c.End), c.Op.Range.Revision, c.Op, seen.Node, seen.Revision, seconds(seen.End)),
-				Calls: []Call{seen, c}})
+				Calls: proof(seen, c)})
 		case c.Revision < seen.Revision:
 			f := &Finding{Stale: !made, Why: fmt.Sprintf(
 				"%s answered from revision %d at %s (%s), but %s had answered from revision %d by %s",
-				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seen.Revision, seconds(seen.End)), Calls: []Call{seen, c}}
+				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seen.Revision, seconds(seen.End)), Calls: proof(seen, c)}
 			if made {
 				f.Variant = revisionWentBack
 			}
@@ -76,7 +76,7 @@ func checkRealTime(calls []Call) (found findings) {
 		case made && c.Revision == seen.Revision:
 			found = found.with(&Finding{Variant: revisionWentBack, Why: fmt.Sprintf(
 				"%s created revision %d at %s (%s), but %s had answered from it by %s, before the change was requested",
-				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seconds(seen.End)), Calls: []Call{seen, c}})
+				c.Node, c.Revision, seconds(c.End), c.Op, seen.Node, seconds(seen.End)), Calls: proof(seen, c)})
 		}
 	}
 	return found

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"sort"
 	"time"
@@ -10,24 +11,35 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-func (c Call) refused(reasons ...string) bool {
+func (c call) refused(reasons ...string) bool {
 	return c.Kind == history.Fail && slices.Contains(reasons, c.Err)
 }
 
-// leaves returns the operations of both branches of a transaction, at any depth, or else the operation itself.
-func leaves(op mvcc.Op) (all []mvcc.Op) {
+// leaves yields the operations of both branches of a transaction, at any depth, or else the operation itself.
+func leaves(op mvcc.Op) iter.Seq[mvcc.Op] {
+	return func(yield func(mvcc.Op) bool) {
+		hasLeaf(op, func(leaf mvcc.Op) bool { return !yield(leaf) })
+	}
+}
+
+// hasLeaf reports whether one of the [leaves] of an operation satisfies f.
+func hasLeaf(op mvcc.Op, f func(mvcc.Op) bool) bool {
 	if op.Txn == nil {
-		return []mvcc.Op{op}
+		return f(op)
 	}
-	for _, inner := range slices.Concat(op.Txn.Then, op.Txn.Else) {
-		all = append(all, leaves(inner)...)
+	for _, ops := range [...][]mvcc.Op{op.Txn.Then, op.Txn.Else} {
+		for _, inner := range ops {
+			if hasLeaf(inner, f) {
+				return true
+			}
+		}
 	}
-	return all
+	return false
 }
 
 // leasesNeeded returns the leases whose absence can make the store refuse an operation.
 func leasesNeeded(op mvcc.Op) (ids []int64) {
-	for _, op := range leaves(op) {
+	for op := range leaves(op) {
 		switch {
 		case op.Put != nil && op.Put.Lease != 0:
 			ids = append(ids, op.Put.Lease)
@@ -45,7 +57,7 @@ func leasesNeeded(op mvcc.Op) (ids []int64) {
 
 // keysNeeded returns the keys whose absence can make the store refuse an operation.
 func keysNeeded(op mvcc.Op) (keys []string) {
-	for _, op := range leaves(op) {
+	for op := range leaves(op) {
 		if op.Put != nil && (op.Put.KeepValue || op.Put.KeepLease) {
 			keys = append(keys, op.Put.Key)
 		}
@@ -55,7 +67,7 @@ func keysNeeded(op mvcc.Op) (keys []string) {
 
 // revisionsNeeded returns the revisions that an operation names.
 func revisionsNeeded(op mvcc.Op) (revisions []int64) {
-	for _, op := range leaves(op) {
+	for op := range leaves(op) {
 		switch {
 		case op.Range != nil && op.Range.Revision > 0:
 			revisions = append(revisions, op.Range.Revision)
@@ -70,7 +82,7 @@ func revisionsNeeded(op mvcc.Op) (revisions []int64) {
 
 // readsNegativeRevision reports whether a transaction has a range of a negative revision, which means the newest.
 func readsNegativeRevision(op mvcc.Op) bool {
-	return op.Txn != nil && slices.ContainsFunc(leaves(op), func(op mvcc.Op) bool {
+	return op.Txn != nil && hasLeaf(op, func(op mvcc.Op) bool {
 		return op.Range != nil && op.Range.Revision < 0
 	})
 }
@@ -113,7 +125,7 @@ func (s *past) checkReasons() (found findings) {
 // lifetime is a run of revisions in all of which a key certainly existed.
 type lifetime struct {
 	from, to int64
-	by       Call    // made revision from
+	by       *call   // made revision from
 	last     mvcc.KV // at revision to
 }
 
@@ -128,7 +140,7 @@ func (s *past) lifetimes() map[string][]lifetime {
 		}
 	}
 	for _, c := range s.changes {
-		if a, ambiguous := s.ambiguous[c.Revision]; ambiguous {
+		if a, ambiguous := s.ambiguityOf(c); ambiguous {
 			for key := range open {
 				if a.all || slices.Contains(a.keys, key) {
 					end(key, c.Revision-1)
@@ -177,7 +189,7 @@ func (s *past) checkMissingKeys() *Finding {
 			continue
 		}
 		f := wrongRefusal(c, fmt.Sprintf("key %s existed from revision %d until after the call", l.last.Key, l.from))
-		f.Calls = []Call{l.by, c}
+		f.Calls = proof(*l.by, c)
 		return f
 	}
 	return nil
@@ -191,7 +203,7 @@ func (s *past) mayVanish(kv mvcc.KV, by time.Duration) bool {
 	}
 	return slices.ContainsFunc(s.indeterminate, func(i int) bool {
 		c := s.calls[i]
-		return c.Begin <= by && slices.ContainsFunc(leaves(c.Op), func(op mvcc.Op) bool {
+		return c.Begin <= by && hasLeaf(*c.Op, func(op mvcc.Op) bool {
 			return (op.Delete != nil || op.Revoke != nil || op.Put != nil && op.Put.Lease != 0) &&
 				touches(op, mvcc.Events{{KV: kv}})
 		})

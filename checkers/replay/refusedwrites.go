@@ -10,13 +10,13 @@ import (
 
 // appliedRefusal looks for an answer or event with a value that only a failed call tried to write. It reports the
 // earliest such call.
-func appliedRefusal(calls []Call) (first *Finding) {
+func appliedRefusal(calls []call) (first *Finding) {
 	type write struct{ key, value string }
-	failed := map[write]*Call{}
-	eachPut := func(fail bool, visit func(write, *Call)) {
+	failed := map[write]*call{}
+	eachPut := func(fail bool, visit func(write, *call)) {
 		for i := range calls {
 			if c := &calls[i]; (c.Kind == history.Fail) == fail {
-				for _, op := range leaves(c.Op) {
+				for op := range leaves(*c.Op) {
 					if op.Put != nil && op.Put.Value != "" {
 						visit(write{op.Put.Key, op.Put.Value}, c)
 					}
@@ -24,16 +24,19 @@ func appliedRefusal(calls []Call) (first *Finding) {
 			}
 		}
 	}
-	eachPut(true, func(w write, c *Call) { failed[w] = c })
-	eachPut(false, func(w write, _ *Call) { delete(failed, w) })
+	eachPut(true, func(w write, c *call) { failed[w] = c })
+	if len(failed) == 0 {
+		return nil
+	}
+	eachPut(false, func(w write, _ *call) { delete(failed, w) })
 	for _, c := range calls {
-		eachKV(c.Result, func(kv mvcc.KV) {
+		eachKV(*c.Result, func(kv mvcc.KV) {
 			by := failed[write{kv.Key, kv.Value}]
 			if by == nil || first != nil && (by.Begin > first.Calls[0].Begin ||
 				by.Begin == first.Calls[0].Begin && c.End >= first.Calls[1].End) {
 				return
 			}
-			first = &Finding{Variant: refusedWriteApplied, Calls: []Call{*by, c}, Why: fmt.Sprintf(
+			first = &Finding{Variant: refusedWriteApplied, Calls: proof(*by, c), Why: fmt.Sprintf(
 				"%s, but one of its puts took effect: %s showed %s to \"%s\"", answered(*by), c.Node, kv, c.Op)}
 			if by.Op.Txn != nil && by.refused(history.Compacted, history.FutureRevision) && c.Node != by.Node {
 				first.Variant = refusedTxnApplied

@@ -43,13 +43,14 @@ type Change struct {
 	By Call
 	// Unsure reports that the change has another possible explanation.
 	Unsure bool
-	// agreed are the events of an unsure change whose key, type and value are the same in every explanation.
-	agreed mvcc.Events
 }
 
 // Replay is the result of replaying a history.
 type Replay struct {
+	// Calls and Changes are set only by [Of].
 	Calls []Call
+	// Counts says how much was replayed.
+	Counts Counts
 	// Found is the first contradiction that is not mild; nil if there is none.
 	Found *Finding
 	// Findings has the first contradiction of each variant, the mild ones last.
@@ -88,10 +89,19 @@ type Replay struct {
 	// watches; [Replay.Watches] sets it.
 	Excused, ExcusedWatches map[string]int
 
+	calls      []call
+	changes    []*change
 	crowded    bool // there were too many worlds to keep
 	conditions conditions
 	marks      markLimits
 	shown      map[string][]time.Duration // by node: when it first showed a revision, or a later one
+}
+
+// Counts are the numbers of a replay's calls and changes.
+type Counts struct {
+	Calls, Changes int
+	// Reads counts the ranges that returned a key, and Watches the watches that the store accepted.
+	Reads, Watches int
 }
 
 // maxWorlds limits the number of worlds. Once there are mergedFrom, worlds in the same state are merged.
@@ -103,22 +113,59 @@ const (
 // firstRevision is the revision of an empty store.
 const firstRevision = 1
 
-// Of replays a history. It returns an error if the history is malformed.
+// Of is like [Check], but also lists the calls and the changes. That doubles the memory.
 func Of(ctx context.Context, h *history.History) (*Replay, error) {
+	r, err := Check(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	return r.expanded(), nil
+}
+
+// Check replays a history. It returns an error if the history is malformed.
+func Check(ctx context.Context, h *history.History) (*Replay, error) {
 	calls, err := callsOf(h)
 	if err != nil {
 		return nil, err
 	}
 	run := conditionsOf(h.Notes())
 	run.excuses, run.othersMade = excuse.For(h), foreignRevisions(h)
-	return replay(ctx, calls, run), nil
+	return decide(ctx, &index{own: calls}, run), nil
 }
 
-func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *Replay {
+// expanded sets Calls and Changes.
+func (r *Replay) expanded() *Replay {
+	r.Calls = proof(r.calls...)
+	for _, c := range r.changes {
+		r.Changes = append(r.Changes, Change{Revision: c.Revision, Events: c.Events, By: c.By.expanded(), Unsure: c.Unsure})
+	}
+	return r
+}
+
+func countsOf(calls []call) Counts {
+	n := Counts{Calls: len(calls)}
+	for _, c := range calls {
+		switch {
+		case c.Kind != history.OK:
+		case c.Op.Watch != nil:
+			n.Watches++
+		case c.Op.Range != nil && len(c.Result.KVs) > 0:
+			n.Reads++
+		}
+	}
+	return n
+}
+
+// attempt replays the calls with one strategy. With a focus, it skips what it can of the other revisions.
+func attempt(ctx context.Context, in *index, run conditions, s strategy, focus ...stretch) *Replay {
 	if run.excuses == nil {
 		run.excuses = excuse.ForNotes(&history.Notes{Faults: run.faults})
 	}
-	r := &Replay{Calls: calls, conditions: run}
+	calls := in.own
+	for i := range calls {
+		calls[i].reached = nil // it followed from the changes of an earlier attempt
+	}
+	r := &Replay{calls: calls, Counts: countsOf(calls), conditions: run}
 	defer func() { r.Excused = run.excuses.Take() }()
 	var unrecorded markLimits
 	r.marks, unrecorded = markLimitsOf(calls, run)
@@ -127,12 +174,15 @@ func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *
 		r.Findings = findings{r.Found}
 		return r
 	}
-	p := newPlan(slices.Concat(calls, pastReads(calls)), run)
+	p := newPlan(in, run)
 	p.strategy = s
+	if len(focus) > 0 {
+		p.focus = &focusing{ahead: focus}
+	}
 	if s.width > 0 {
 		p.reserved = p.reservations()
 	}
-	p.unrecorded, r.Calls = unrecorded, p.calls[:len(calls)]
+	p.unrecorded, r.calls = unrecorded, in.own
 	// The replay runs even if real-time order is violated, because watches are checked against its changes.
 	worlds, stop := r.run(ctx, p)
 	found := checkRealTime(p.calls).with(p.wrongReads...).with(stop)
@@ -149,7 +199,8 @@ func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *
 			found = found.with(more...)
 		}
 		found = found.with(best.deviations...)
-		r.Changes, r.Doubts = best.changes(), best.used.count()
+		r.changes, r.Doubts = best.changes(), best.used.count()
+		r.Counts.Changes = len(r.changes)
 	}
 	found = found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...)
 	serious := slices.DeleteFunc(slices.Clone(found), func(f *Finding) bool { return f.Mild })
@@ -163,7 +214,7 @@ func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *
 // implausibleRevision looks for a revision far beyond the number of calls, each of which makes at most one. That
 // protects the replay's tables, which are indexed by revision. A small excess is left to the replay, which explains it
 // better.
-func implausibleRevision(calls []Call, shared bool) *Finding {
+func implausibleRevision(calls []call, shared bool) *Finding {
 	excess := int64(1 << 16)
 	if shared { // other workloads, with as many clients, may call much faster
 		excess += 256 * int64(len(calls))
@@ -181,7 +232,7 @@ func implausibleRevision(calls []Call, shared bool) *Finding {
 			}
 		}
 		if newest > int64(len(calls))+excess {
-			return &Finding{Variant: revisionUnexplained, Calls: []Call{c}, Why: fmt.Sprintf(
+			return &Finding{Variant: revisionUnexplained, Calls: proof(c), Why: fmt.Sprintf(
 				"%s with revision %d, which %d calls cannot have reached", answered(c), newest, len(calls))}
 		}
 	}
@@ -226,10 +277,14 @@ func (r *Replay) run(ctx context.Context, p *plan) (worlds []*world, found *Find
 			found = p.checkKeys(ctx, sure, p.last)
 			break
 		}
-		if len(worlds) > maxWorlds {
+		resume := at
+		if p.focus != nil && sure.store.Revision == at-1 { // all that the worlds have found is then in sure
+			resume = p.resumesAt(at)
+		}
+		if len(worlds) > maxWorlds || resume > at {
 			r.crowded = true
 			var after *world
-			after, found = p.skip(ctx, at, sure)
+			after, found = p.skip(ctx, resume, sure)
 			if found != nil {
 				break
 			}

@@ -56,6 +56,33 @@ func replayOf(t require.TestingT, calls []Call) *Replay {
 	return r
 }
 
+// indexOf returns the input of a replay. It copies the requests and results, which tests go on to change.
+func indexOf(calls []Call) *index {
+	in := &index{}
+	for _, c := range calls {
+		in.own = append(in.own, c.compact())
+	}
+	return in
+}
+
+func (c Call) compact() call {
+	return call{
+		Index: c.Index, Process: int32(c.Process), Node: c.Node, Begin: c.Begin, End: c.End, Kind: c.Kind,
+		Op: &c.Op, Result: &c.Result, Revision: c.Revision, Err: c.Err,
+	}
+}
+
+func (c Call) ordered() bool       { return c.compact().ordered() }
+func (c Call) readRevision() int64 { return c.compact().readRevision() }
+
+func replay(ctx context.Context, calls []Call, run conditions) *Replay {
+	return decide(ctx, indexOf(calls), run).expanded()
+}
+
+func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *Replay {
+	return attempt(ctx, indexOf(calls), run, s).expanded()
+}
+
 // simulated is a correct store and the calls that its clients record.
 type simulated struct {
 	*rand.Rand

@@ -31,16 +31,15 @@ func (p *plan) skip(ctx context.Context, at int64, sure *world) (*world, *Findin
 	w := &world{store: mvcc.Holding(whole.readRevision(), whole.Result.KVs), last: sure.last, used: sure.used}
 	w.deviations, p.mergedAt = sure.deviations, whole.readRevision()
 	for r := sure.store.Revision + 1; r <= whole.readRevision(); r++ {
-		w.last = &changeList{Change{Revision: r, By: Call{Index: -1}, Unsure: true}, w.last}
-		p.ambiguous[r] = ambiguity{all: true}
+		w.last = &change{Revision: r, By: noCall, Unsure: true, skipped: true, before: w.last}
 	}
 	return w, nil
 }
 
 // hasAll reports whether a read returned all keys with their values and metadata.
-func (p *plan) hasAll(c Call) bool {
+func (p *index) hasAll(c call) bool {
 	q := c.Op.Range
-	return q != nil && !q.KeysOnly && complete(q, c.Result) && len(p.keysIn(q.Span)) == len(p.keys) &&
+	return q != nil && !q.KeysOnly && complete(q, *c.Result) && len(p.keysIn(q.Span)) == len(p.keys) &&
 		!slices.ContainsFunc(c.Result.KVs, func(kv mvcc.KV) bool { return kv.Create == mvcc.Unrecorded })
 }
 
@@ -51,13 +50,13 @@ func (p *plan) checkKeys(ctx context.Context, sure *world, last int64) *Finding 
 		before, next fact
 		key, why     string
 	}
-	for key, facts := range p.evidence().facts {
+	for key := range p.evidence().facts {
 		if ctx.Err() != nil {
 			break
 		}
 		before := fact{slot: stateSlot(sure.store.Revision)}
 		before.kv, before.exists = sure.store.Get(key)
-		for _, next := range factsFrom(facts, before.slot+1) {
+		for next := range p.evidence().factsFrom(key, before.slot+1) {
 			if next.slot > stateSlot(last) {
 				break
 			}
@@ -79,10 +78,10 @@ func (p *plan) checkKeys(ctx context.Context, sure *world, last int64) *Finding 
 		return nil
 	}
 	found := p.contradiction(*first.next.by, sure, first.why)
-	found.Calls = []Call{*first.next.by}
+	found.Calls = proof(*first.next.by)
 	for _, f := range slices.Backward(p.evidence().facts[first.key]) {
 		if f.slot <= first.before.slot && f.by.Op.Watch == nil && f.by.Index != first.next.by.Index {
-			found.Calls = []Call{*f.by, *first.next.by}
+			found.Calls = proof(*f.by, *first.next.by)
 			break
 		}
 	}
@@ -114,7 +113,7 @@ func (p *plan) whyNot(before, seen fact) string {
 		if !before.exists || !compatible(before.kv, kv) {
 			return fmt.Sprintf("it has %s, which differs from the state at revision %d", seen, from)
 		}
-	case kv.Mod > to || len(p.made[kv.Mod]) > 0 || !p.mayWrite(kv):
+	case kv.Mod > to || p.acknowledged(kv.Mod) || !p.mayWrite(kv):
 		return fmt.Sprintf("it has %s, which no client wrote", seen)
 	case before.exists && kv.Create > from && !p.mayVanish(before.kv, from, to):
 		return fmt.Sprintf("it has %s as a new key, but the key existed at revision %d and was not deleted", seen, from)
@@ -139,7 +138,7 @@ func (p *plan) mayVanish(kv mvcc.KV, from, to int64) bool {
 	}
 	return p.evidence().gapsIn(from, to) > 0 && (kv.Lease != 0 ||
 		slices.ContainsFunc(p.indeterminate[:p.invokedBy(to)], func(i int) bool {
-			return slices.ContainsFunc(leaves(p.calls[i].Op), removes)
+			return hasLeaf(*p.calls[i].Op, removes)
 		}))
 }
 

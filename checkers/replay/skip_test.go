@@ -89,7 +89,7 @@ func TestKeysAreCheckedWithoutAnOrder(t *testing.T) {
 	for seed := range uint64(200) {
 		calls := simulate(seed, 6, 200, 0.3).calls
 		check := func() *Finding {
-			p := newPlan(calls, conditionsOf(&history.Notes{}))
+			p := newPlan(indexOf(calls), conditionsOf(&history.Notes{}))
 			return p.checkKeys(t.Context(), &world{store: mvcc.Holding(firstRevision, nil)}, p.last)
 		}
 		require.Nil(t, check(), "seed %d", seed)

@@ -1,35 +1,46 @@
 package replay
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// keyState is what a key holds from a revision on. Its KV has version 0 if the key does not exist.
+// keyState is what a key holds from a revision on.
 type keyState struct {
-	since   int64
-	kv      mvcc.KV
-	unknown bool
+	since int64
+	kv    *mvcc.KV // nil if that is unknown; it has version 0 if the key does not exist
 }
 
 // keyStates returns the states of each key, in order. An ambiguous change leaves its keys unknown until the next one.
 func (s *past) keyStates() map[string][]keyState {
 	all := map[string][]keyState{}
+	add := func(key string, state keyState) {
+		if states := all[key]; state.kv != nil || len(states) == 0 || states[len(states)-1].kv != nil {
+			all[key] = append(states, state)
+		}
+	}
+	allUnknown := false
 	for _, c := range s.changes {
-		a, ambiguous := s.ambiguous[c.Revision]
-		if a.all {
+		a, ambiguous := s.ambiguityOf(c)
+		if a.all && !allUnknown {
 			a.keys = s.keys
 		}
+		allUnknown = a.all
 		for _, key := range a.keys {
-			all[key] = append(all[key], keyState{since: c.Revision, unknown: true})
+			add(key, keyState{since: c.Revision})
 		}
 		if ambiguous {
 			continue
 		}
-		for _, e := range c.Events {
-			all[e.Key] = append(all[e.Key], keyState{c.Revision, e.KV, e.Value == mvcc.UnknownValue})
+		for i, e := range c.Events {
+			state := keyState{since: c.Revision}
+			if e.Value != mvcc.UnknownValue {
+				state.kv = &c.Events[i].KV
+			}
+			add(e.Key, state)
 		}
 	}
 	return all
@@ -39,7 +50,7 @@ func (s *past) keyStates() map[string][]keyState {
 const mostStates = 256
 
 // statesDuring returns each state that a call may have seen; nil unless all of them are known.
-func (s *past) statesDuring(c Call) (stores []*mvcc.Store) {
+func (s *past) statesDuring(c call) (stores []*mvcc.Store) {
 	w := s.during(c)
 	from, to := w.first.slot.revision(), w.last.slot.revision()
 	if c.serializable() || to > s.last || to-from >= mostStates {
@@ -53,10 +64,10 @@ func (s *past) statesDuring(c Call) (stores []*mvcc.Store) {
 		for _, states := range s.states {
 			switch i := sort.Search(len(states), func(i int) bool { return states[i].since > at }) - 1; {
 			case i < 0:
-			case states[i].unknown:
+			case states[i].kv == nil:
 				return nil
 			case states[i].kv.Version > 0:
-				kvs = append(kvs, states[i].kv)
+				kvs = append(kvs, *states[i].kv)
 			}
 		}
 		stores = append(stores, mvcc.Holding(at, kvs))
@@ -74,7 +85,7 @@ func (s *past) markReached() {
 		}
 		c.reached = nil
 		if states := s.statesDuring(*c); states != nil {
-			c.reached = &mvcc.Txn{Then: reachable(c.Op, states)}
+			c.reached = &mvcc.Txn{Then: reachable(*c.Op, states)}
 		}
 	}
 }
@@ -91,7 +102,7 @@ func reachable(op mvcc.Op, states []*mvcc.Store) (all []mvcc.Op) {
 	for _, state := range states {
 		r, err := state.Apply(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}})
 		if err != nil {
-			return leaves(op)
+			return slices.Collect(leaves(op))
 		}
 		taken[r.Succeeded] = append(taken[r.Succeeded], state)
 	}
@@ -105,9 +116,9 @@ func reachable(op mvcc.Op, states []*mvcc.Store) (all []mvcc.Op) {
 }
 
 // attempted returns the part of a refused call that can be the reason of the refusal.
-func (c Call) attempted() mvcc.Op {
+func (c call) attempted() mvcc.Op {
 	if c.reached != nil {
 		return mvcc.Op{Txn: c.reached}
 	}
-	return c.Op
+	return *c.Op
 }

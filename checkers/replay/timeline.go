@@ -37,20 +37,21 @@ type timeline struct {
 }
 
 // newTimeline takes the bounds from the answers, and from the indeterminate calls that made the given changes.
-func newTimeline(p *plan, changes []Change) *timeline {
+// An unsure change counts only after revision since.
+func newTimeline(p *plan, changes []*change, since int64) *timeline {
 	t := &timeline{notBefore: make([]time.Duration, len(p.firstShown)), notAfter: p.firstShown}
 	raise := func(revision int64, at time.Duration) { t.notBefore[revision] = max(t.notBefore[revision], at) }
 	for _, c := range p.calls {
 		switch {
 		case !c.ordered() || c.serializable():
-		case c.Op.Changes(c.Result):
+		case c.changes():
 			raise(c.Revision, c.Begin)
 		default:
 			raise(c.Revision+1, c.Begin)
 		}
 	}
 	for _, c := range changes {
-		if c.By.Kind == history.Info && !c.Unsure {
+		if c.By.Kind == history.Info && (!c.Unsure || c.Revision > since) {
 			raise(c.Revision, c.By.Begin)
 		}
 	}
@@ -75,12 +76,12 @@ func (t *timeline) ends(s slot) time.Duration {
 func (t *timeline) begins(s slot) time.Duration { return t.notBefore[min(s.revision(), t.unseen())] }
 
 // in returns the window of a call that took effect in a known slot.
-func (t *timeline) in(c Call, s slot) window {
+func (t *timeline) in(c call, s slot) window {
 	return window{point{max(c.Begin, t.begins(s)), s}, point{min(c.End, t.ends(s)), s}}
 }
 
 // during returns the window of a call that took effect in any state that overlaps it.
-func (t *timeline) during(c Call) window {
+func (t *timeline) during(c call) window {
 	after := sort.Search(len(t.notBefore), func(r int) bool { return t.notBefore[r] > c.End })
 	return window{t.state(point{c.Begin, 0}), point{c.End, stateSlot(int64(after) - 1)}}
 }

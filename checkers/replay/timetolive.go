@@ -14,7 +14,7 @@ import (
 // checkTimesToLive looks for an answer with a TTL that no grant gave the lease, with more time left than that, or with
 // the wrong keys. Whether the lease exists is left to [past.checkLeases].
 func (s *past) checkTimesToLive() (found findings) {
-	grants := map[int64][]*Call{}
+	grants := map[int64][]*call{}
 	for i, c := range s.calls {
 		if c.Op.Grant != nil && c.Kind != history.Fail {
 			grants[c.Op.Grant.ID] = append(grants[c.Op.Grant.ID], &s.calls[i])
@@ -25,22 +25,22 @@ func (s *past) checkTimesToLive() (found findings) {
 		if asked == nil || c.Kind != history.OK {
 			continue
 		}
-		if len(grants[asked.ID]) > 0 && !slices.ContainsFunc(grants[asked.ID], func(g *Call) bool {
+		if len(grants[asked.ID]) > 0 && !slices.ContainsFunc(grants[asked.ID], func(g *call) bool {
 			return g.Kind == history.Info || g.grantedTTL() == c.Result.Granted // the store chooses the TTL
 		}) {
-			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: []Call{c}, Why: fmt.Sprintf(
+			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported a granted TTL of %d s, which matches no grant", answered(c), c.Result.Granted)})
 		}
 		if most := c.Result.Granted + s.longestExtension(len(grants)); c.Result.TTL > most &&
 			!s.excuses.Excuses(c.Index, c.Node, 0, c.End, excuse.ClockFault) {
-			found = found.with(&Finding{Variant: remainingTooLong, Passed: true, Calls: []Call{c}, Why: fmt.Sprintf(
+			found = found.with(&Finding{Variant: remainingTooLong, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported %d s left of a granted TTL of %d s", answered(c), c.Result.TTL, c.Result.Granted)})
 		}
 		if !asked.Keys || s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover) {
 			continue
 		}
 		if why := wrongKeys(asked.ID, c.Result.Keys, s.statesDuring(c)); why != "" {
-			found = found.with(&Finding{Variant: wrongLeaseKeys, Passed: true, Calls: []Call{c}, Why: answered(c) + why})
+			found = found.with(&Finding{Variant: wrongLeaseKeys, Passed: true, Calls: proof(c), Why: answered(c) + why})
 		}
 	}
 	return found

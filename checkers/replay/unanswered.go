@@ -29,7 +29,7 @@ func (w *watched) unanswered() *Finding {
 		return nil
 	}
 	w.at = 0
-	f, _ := w.broke(Bookmarkable, Change{}, "kept asking for progress, and got no message for %s from %s on, although "+
+	f, _ := w.broke(Bookmarkable, nil, "kept asking for progress, and got no message for %s from %s on, although "+
 		"%s had reached its start revision and had no fault", seconds(until-since), seconds(since), w.call.Node)
 	f.Since, f.Until = since, until
 	return f

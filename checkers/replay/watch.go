@@ -38,7 +38,7 @@ var guarantees = []Guarantee{Reliable, Resumable, Atomic, Ordered, Unique, Filte
 func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 	first := make(map[Guarantee]*Finding)
 	var breaks []*Finding
-	for _, c := range r.Calls {
+	for _, c := range r.calls {
 		if c.Kind != history.OK || c.Op.Watch == nil || c.Result.Watched == nil {
 			continue
 		}
@@ -70,7 +70,7 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 // watched is the state of checking one watch.
 type watched struct {
 	*Replay
-	call     Call
+	call     call
 	next     int64 // all events before this revision have been sent
 	begun    bool  // a message has arrived
 	last     int64 // revision of the last event; 0 before the first
@@ -121,30 +121,30 @@ func (w *watched) check() (*Finding, Guarantee) {
 	}
 	if sent.Late > 0 {
 		w.at = 0
-		return w.as(eventAfterCancel).broke(Filter, Change{}, "received %d events after its cancellation was confirmed",
+		return w.as(eventAfterCancel).broke(Filter, nil, "received %d events after its cancellation was confirmed",
 			sent.Late)
 	}
 	if wanted := max(asked.From, w.last+1); sent.Compacted > 0 && sent.Compacted <= wanted {
-		return w.broke(Resumable, Change{}, "was cancelled because revisions before %d were compacted, but it needed only "+
+		return w.broke(Resumable, nil, "was cancelled because revisions before %d were compacted, but it needed only "+
 			"those from %d on", sent.Compacted, wanted)
 	}
 	if sent.Compacted > w.marks.by(w.call.End) {
 		w.at = 0
-		return w.broke(Resumable, Change{}, "was cancelled because revisions before %d were compacted, but no client or "+
+		return w.broke(Resumable, nil, "was cancelled because revisions before %d were compacted, but no client or "+
 			"fault can have compacted that far by then, %s", sent.Compacted, noAutoCompaction)
 	}
 	return nil, ""
 }
 
 // change returns the change of a revision, with only those of its events that certainly happened.
-func (r *Replay) change(at int64) Change {
+func (r *Replay) change(at int64) *change {
 	i := at - firstRevision - 1
-	if i < 0 || i >= int64(len(r.Changes)) {
-		return Change{Unsure: true}
+	if i < 0 || i >= int64(len(r.changes)) {
+		return &change{By: noCall, Unsure: true}
 	}
-	c := r.Changes[i]
+	c := r.changes[i]
 	if c.Unsure {
-		c.Events = c.agreed
+		return &change{Revision: c.Revision, Events: c.agreed, By: c.By, Unsure: true}
 	}
 	return c
 }
@@ -158,8 +158,8 @@ func wants(asked *mvcc.Watch, e mvcc.Event) bool {
 }
 
 // missed returns the first event in the revisions [w.next, before) that the watch should have received.
-func (w *watched) missed(before int64) (mvcc.Event, Change, bool) {
-	for at := w.next; at < before && at <= int64(len(w.Changes))+firstRevision; at++ {
+func (w *watched) missed(before int64) (mvcc.Event, *change, bool) {
+	for at := w.next; at < before && at <= int64(len(w.changes))+firstRevision; at++ {
 		c := w.change(at)
 		for _, e := range c.Events {
 			if wants(w.call.Op.Watch, e) {
@@ -167,7 +167,7 @@ func (w *watched) missed(before int64) (mvcc.Event, Change, bool) {
 			}
 		}
 	}
-	return mvcc.Event{}, Change{}, false
+	return mvcc.Event{}, nil, false
 }
 
 func (w *watched) name() string {
@@ -178,13 +178,14 @@ func (w *watched) name() string {
 	return text
 }
 
-func (w *watched) broke(g Guarantee, by Change, format string, args ...any) (*Finding, Guarantee) {
+// broke returns the finding for a broken guarantee. by is the change that it is about, or nil.
+func (w *watched) broke(g Guarantee, by *change, format string, args ...any) (*Finding, Guarantee) {
 	f := &Finding{
-		Why: w.name() + " " + fmt.Sprintf(format, args...), Calls: []Call{w.call}, At: w.at, Guarantee: g,
+		Why: w.name() + " " + fmt.Sprintf(format, args...), Calls: proof(w.call), At: w.at, Guarantee: g,
 		Variant: cmp.Or(w.variant, string(g)),
 	}
-	if by.By.Kind != 0 { // the end of a lease has no call
-		f.Calls = []Call{by.By, w.call}
+	if by != nil && by.By.Kind != 0 { // the end of a lease has no call
+		f.Calls = proof(*by.By, w.call)
 	}
 	return f, g
 }
@@ -195,7 +196,7 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 		return f, g
 	}
 	if reached := max(w.last, w.progress); at < reached {
-		return w.broke(Bookmarkable, Change{}, "got a progress notification for revision %d after reaching revision %d: "+
+		return w.broke(Bookmarkable, nil, "got a progress notification for revision %d after reaching revision %d: "+
 			"a client that resumes from there goes back", at, reached)
 	}
 	w.progress = at
@@ -204,7 +205,7 @@ func (w *watched) bookmark(at int64) (*Finding, Guarantee) {
 			"got a progress notification for revision %d before the event \"%s\"", at, e)
 	}
 	if begins := w.call.Op.Watch.From; at+1 < begins && w.Early == nil {
-		w.Early, _ = w.broke(Bookmarkable, Change{}, "got a progress notification for revision %d, "+
+		w.Early, _ = w.broke(Bookmarkable, nil, "got a progress notification for revision %d, "+
 			"which is before its start: a client that resumes from there gets events that it did not ask for", at)
 	}
 	w.next = max(w.next, at+1)
@@ -221,18 +222,18 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	}
 	switch {
 	case at <= firstRevision:
-		return w.broke(Reliable, Change{}, "received the event \"%s\", but no change has that revision", events[0])
+		return w.broke(Reliable, nil, "received the event \"%s\", but no change has that revision", events[0])
 	case at < w.last:
-		return w.as(eventsGoBack).broke(Ordered, Change{}, "received revision %d after revision %d", at, w.last)
+		return w.as(eventsGoBack).broke(Ordered, nil, "received revision %d after revision %d", at, w.last)
 	case at == w.last && !w.open && w.seen[events[0].Key]:
-		return w.as(eventsGoBack).broke(Unique, Change{}, "received the event \"%s\" twice", events[0])
+		return w.as(eventsGoBack).broke(Unique, nil, "received the event \"%s\" twice", events[0])
 	case at == w.last && !w.open:
-		return w.broke(Atomic, Change{}, "received the events of revision %d in two messages", at)
+		return w.broke(Atomic, nil, "received the events of revision %d in two messages", at)
 	case at < w.next && w.last == 0 && at < w.call.Op.Watch.From:
-		return w.as(eventBeforeStart).broke(Filter, Change{},
+		return w.as(eventBeforeStart).broke(Filter, nil,
 			"received revision %d, which is before its start revision", at)
 	case at < w.next && at != w.last:
-		return w.as(eventsGoBack).broke(Ordered, Change{}, "received revision %d after a progress notification for revision "+
+		return w.as(eventsGoBack).broke(Ordered, nil, "received revision %d after a progress notification for revision "+
 			"%d", at,
 			w.next-1)
 	}
@@ -250,11 +251,11 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 	w.sent = append(w.sent, events...)
 	for _, e := range events {
 		if w.seen[e.Key] {
-			return w.broke(Unique, Change{}, "received the event \"%s\" twice", e)
+			return w.broke(Unique, nil, "received the event \"%s\" twice", e)
 		}
 		w.seen[e.Key] = true
 		if !wants(w.call.Op.Watch, e) {
-			return w.broke(Filter, Change{}, "received the event \"%s\", which it had not requested", e)
+			return w.broke(Filter, nil, "received the event \"%s\", which it had not requested", e)
 		}
 	}
 	c := w.change(at)
@@ -290,11 +291,11 @@ func (w *watched) finish() (*Finding, Guarantee) {
 
 // order checks that the events of a transaction came in the order of its operations. etcd does not promise that of
 // nested transactions.
-func (w *watched) order(c Change) (*Finding, Guarantee) {
+func (w *watched) order(c *change) (*Finding, Guarantee) {
 	if c.Unsure || c.By.Op.Txn == nil {
 		return nil, ""
 	}
-	ops := branch(c.By.Op.Txn, c.By.Result)
+	ops := branch(c.By.Op.Txn, *c.By.Result)
 	if slices.ContainsFunc(ops, func(op mvcc.Op) bool { return op.Txn != nil }) {
 		return nil, ""
 	}
@@ -314,7 +315,7 @@ func (w *watched) order(c Change) (*Finding, Guarantee) {
 }
 
 // event compares an event with the replayed change.
-func (w *watched) event(c Change, e mvcc.Event) (*Finding, Guarantee) {
+func (w *watched) event(c *change, e mvcc.Event) (*Finding, Guarantee) {
 	i := slices.IndexFunc(c.Events, func(one mvcc.Event) bool { return one.Key == e.Key })
 	if i < 0 && c.Unsure {
 		return nil, ""
@@ -401,7 +402,7 @@ func (w *watched) silent() *Finding {
 func (r *Replay) shownBy(node string, revision int64) time.Duration {
 	if r.shown == nil {
 		r.shown = make(map[string][]time.Duration)
-		for _, c := range r.Calls {
+		for _, c := range r.calls {
 			if !c.ordered() {
 				continue
 			}

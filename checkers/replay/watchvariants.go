@@ -29,7 +29,7 @@ func (w *watched) as(variant string) *watched {
 // the cause.
 func (w *watched) gap(from, before int64) string {
 	var lost mvcc.Events
-	for at := from; at < min(before, int64(len(w.Changes))+firstRevision+1); at++ {
+	for at := from; at < min(before, int64(len(w.changes))+firstRevision+1); at++ {
 		c := w.change(at)
 		for _, e := range c.Events {
 			if wants(w.call.Op.Watch, e) && (at != w.last || !w.seen[e.Key]) {
@@ -43,7 +43,7 @@ func (w *watched) gap(from, before int64) string {
 	}
 	newest := lost[len(lost)-1].Mod
 	deletesAtMark := !slices.ContainsFunc(lost, func(e mvcc.Event) bool { return !e.Deleted || e.Mod != newest }) &&
-		slices.ContainsFunc(w.Calls, func(c Call) bool {
+		slices.ContainsFunc(w.calls, func(c call) bool {
 			return c.Op.Compact == newest && c.Kind != history.Fail && c.Begin <= by
 		})
 	switch mark := w.marks.by(by); {

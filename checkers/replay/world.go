@@ -9,37 +9,44 @@ import (
 // world is one possible explanation of all revisions so far.
 type world struct {
 	store      *mvcc.Store
-	last       *changeList
+	last       *change
 	used       bitSet   // indeterminate writes that took effect
 	deviations findings // known bugs that the answers so far need in this world
 }
 
+// change is a [Change] in a linked list, the newest first. Worlds share their common prefix.
+type change struct {
+	Revision int64
+	Events   mvcc.Events
+	By       *call // never nil
+	Unsure   bool
+	skipped  bool // it was not replayed, and may have changed any key
+	// agreed are the events of an unsure change whose key, type and value are the same in every explanation.
+	agreed mvcc.Events
+	before *change
+}
+
 // changes returns the world's changes, the oldest first.
-func (w *world) changes() (all []Change) {
+func (w *world) changes() (all []*change) {
 	all = slices.Grow(all, int(w.store.Revision-firstRevision))
-	for m := w.last; m != nil; m = m.before {
-		all = append(all, m.Change)
+	for c := w.last; c != nil; c = c.before {
+		all = append(all, c)
 	}
 	slices.Reverse(all)
 	return all
 }
 
-// changeList is a linked list of changes, the newest first. Worlds share their common prefix.
-type changeList struct {
-	Change
-	before *changeList
-}
-
 // recordChange records the change that led from the state before to the world's current state.
-func (w *world) recordChange(before *mvcc.Store, by Call) {
+func (w *world) recordChange(before *mvcc.Store, by *call) {
+	const few = 16 // so many keys stay on the stack
 	keys := w.store.DifferentKeys(before)
-	events := eventsOf(lookUp(before, keys), lookUp(w.store, keys), w.store.Revision)
-	change := Change{Revision: w.store.Revision, By: by, Events: events}
-	w.last = &changeList{change, w.last}
+	old := lookUp(make(mvcc.KVs, 0, few), before, keys)
+	now := lookUp(make(mvcc.KVs, 0, few), w.store, keys)
+	w.last = &change{Revision: w.store.Revision, By: by, Events: eventsOf(old, now, w.store.Revision), before: w.last}
 }
 
-// lookUp returns those of the keys that a store has.
-func lookUp(s *mvcc.Store, keys []string) (kvs mvcc.KVs) {
+// lookUp appends those of the keys that a store has.
+func lookUp(kvs mvcc.KVs, s *mvcc.Store, keys []string) mvcc.KVs {
 	for _, key := range keys {
 		if kv, ok := s.Get(key); ok {
 			kvs = append(kvs, kv)
@@ -50,6 +57,7 @@ func lookUp(s *mvcc.Store, keys []string) (kvs mvcc.KVs) {
 
 // eventsOf returns the difference between two states, by key.
 func eventsOf(before, after []mvcc.KV, at int64) (events mvcc.Events) {
+	events = slices.Grow(events, max(len(before), len(after)))
 	for len(before) > 0 || len(after) > 0 {
 		switch {
 		case len(after) == 0 || len(before) > 0 && before[0].Key < after[0].Key:

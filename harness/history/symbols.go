@@ -103,10 +103,9 @@ func (a *arena) get(place uint64) json.RawMessage {
 	return a.chunks[place>>(offsetBits+lengthBits)][from : from+n : from+n]
 }
 
-// clear removes all texts, and keeps the first chunk for reuse.
+// clear removes all texts, and keeps the last chunk, which is among the largest, for reuse.
 func (a *arena) clear() {
 	if len(a.chunks) > 0 {
-		a.chunks = a.chunks[:1]
-		a.chunks[0] = a.chunks[0][:0]
+		a.chunks = append(a.chunks[:0], a.chunks[len(a.chunks)-1][:0])
 	}
 }

@@ -136,6 +136,12 @@ type Txn struct {
 	Else []Op      `json:"else,omitempty"`
 }
 
+// all reports whether the operations of both branches satisfy f.
+func (t *Txn) all(f func(Op) bool) bool {
+	fails := func(op Op) bool { return !f(op) }
+	return !slices.ContainsFunc(t.Then, fails) && !slices.ContainsFunc(t.Else, fails)
+}
+
 // Compare compares a field of each key in a span with Value or Number. A missing key has 0 in its numeric fields. It
 // has no value, so a comparison of values never holds for it.
 type Compare struct {
@@ -238,9 +244,7 @@ func (o Op) Serializable() bool {
 	case o.Range != nil:
 		return o.Range.Serializable
 	case o.Txn != nil:
-		return !slices.ContainsFunc(slices.Concat(o.Txn.Then, o.Txn.Else), func(inner Op) bool {
-			return inner.Range == nil || !inner.Range.Serializable
-		})
+		return o.Txn.all(func(inner Op) bool { return inner.Range != nil && inner.Range.Serializable })
 	}
 	return false
 }
@@ -270,7 +274,7 @@ func (o Op) Changes(r Result) bool {
 // ReadOnly reports whether an operation can change nothing.
 func (o Op) ReadOnly() bool {
 	if o.Txn != nil {
-		return !slices.ContainsFunc(slices.Concat(o.Txn.Then, o.Txn.Else), func(op Op) bool { return !op.ReadOnly() })
+		return o.Txn.all(Op.ReadOnly)
 	}
 	return o.Range != nil || o.Watch != nil || o.TimeToLive != nil
 }

@@ -28,7 +28,12 @@ func (s *Store) Leased() []KV { return s.kvs.appendLeased(nil) }
 // hardly on the size of the stores.
 func (s *Store) DifferentKeys(other *Store) []string { return appendDifferent(nil, s.kvs, other.kvs) }
 
-func (s *Store) span(of Span) []KV { return s.kvs.appendSpan(nil, of) }
+// fewKeys is how many keys of a span are collected on the stack.
+const fewKeys = 32
+
+func (s *Store) span(of Span) []KV {
+	return append([]KV(nil), s.kvs.appendSpan(make([]KV, 0, fewKeys), of)...)
+}
 
 func (s *Store) set(kv KV) { s.kvs = s.kvs.with(leaf(kv)) }
 
@@ -103,12 +108,12 @@ func (t Txn) branch(holds bool) []Op {
 
 // holds evaluates a comparison. The result is not sure if it depends on an [UnknownValue].
 func (s *Store) holds(c Compare) (holds, sure bool, err error) {
-	all := s.span(c.Span)
+	all := s.kvs.appendSpan(make([]KV, 0, fewKeys), c.Span)
 	if len(all) == 0 {
 		if c.Field == ByValue {
 			return false, true, nil // there is no value
 		}
-		all = []KV{{}}
+		all = append(all, KV{})
 	}
 	sure = true
 	for _, kv := range all {
@@ -119,8 +124,16 @@ func (s *Store) holds(c Compare) (holds, sure bool, err error) {
 		result := compareBy(c.Field, kv, KV{
 			Value: c.Value, Version: c.Number, Create: c.Number, Mod: c.Number, Lease: c.Number,
 		})
-		holds, known := map[string]bool{"=": result == 0, "!": result != 0, "<": result < 0, ">": result > 0}[c.Is]
-		if !known {
+		switch c.Is {
+		case "=":
+			holds = result == 0
+		case "!":
+			holds = result != 0
+		case "<":
+			holds = result < 0
+		case ">":
+			holds = result > 0
+		default:
 			return false, true, fmt.Errorf("%q is not a comparison", c.Is)
 		}
 		if !holds {
@@ -162,7 +175,9 @@ func (s *Store) do(op Op, at int64, path *[]bool, changed *bool) (r Result, err 
 	case op.Txn != nil:
 		r.Succeeded = (*path)[0]
 		*path = (*path)[1:]
-		for _, inner := range op.Txn.branch(r.Succeeded) {
+		ops := op.Txn.branch(r.Succeeded)
+		r.All = slices.Grow(r.All, len(ops))
+		for _, inner := range ops {
 			one, err := s.do(inner, at, path, changed)
 			if err != nil {
 				return r, err
@@ -201,24 +216,20 @@ func (s *Store) put(p Put, at int64) (r Result, err error) {
 
 // read reads the current state, and ignores the requested revision.
 func (s *Store) read(q Range) (r Result) {
-	all := s.span(q.Span)
+	all := s.kvs.appendSpan(make([]KV, 0, fewKeys), q.Span)
 	r.Count = int64(len(all))
 	if q.CountOnly {
 		return r
 	}
-	for _, kv := range all {
-		if kv.Mod < q.MinMod || q.MaxMod != 0 && kv.Mod > q.MaxMod ||
-			kv.Create < q.MinCreate || q.MaxCreate != 0 && kv.Create > q.MaxCreate {
-			continue
-		}
-		r.KVs = append(r.KVs, kv)
+	r.KVs = append(r.KVs, slices.DeleteFunc(all, q.filters)...)
+	if q.Descending || q.Sort != "" && q.Sort != ByKey { // a span is sorted by key
+		slices.SortStableFunc(r.KVs, func(a, b KV) int {
+			if q.Descending {
+				return compareBy(q.Sort, b, a)
+			}
+			return compareBy(q.Sort, a, b)
+		})
 	}
-	slices.SortStableFunc(r.KVs, func(a, b KV) int {
-		if q.Descending {
-			return compareBy(q.Sort, b, a)
-		}
-		return compareBy(q.Sort, a, b)
-	})
 	r.whole = r.KVs
 	if q.KeysOnly {
 		r.KVs = slices.Clone(r.KVs)
@@ -230,6 +241,12 @@ func (s *Store) read(q Range) (r Result) {
 		r.KVs, r.More = r.KVs[:q.Limit], true
 	}
 	return r
+}
+
+// filters reports whether a range leaves out a key for its revisions.
+func (q Range) filters(kv KV) bool {
+	return kv.Mod < q.MinMod || q.MaxMod != 0 && kv.Mod > q.MaxMod ||
+		kv.Create < q.MinCreate || q.MaxCreate != 0 && kv.Create > q.MaxCreate
 }
 
 // Unlimited returns the keys that the model read for this answer, with their values and regardless of the limit.
