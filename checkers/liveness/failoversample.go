@@ -114,9 +114,13 @@ type failoverMeter struct {
 
 // reign returns the samples of one leader. All but the last have the outcome [Returned].
 func (m failoverMeter) reign(leader, next leaderChange) (samples []FailoverSample) {
-	m.absences = slices.DeleteFunc(slices.Clone(m.absences), func(a absence) bool {
-		return a.to <= leader.at || a.from >= next.at
-	})
+	var during []absence
+	for _, a := range m.absences {
+		if a.to > leader.at && a.from < next.at {
+			during = append(during, a)
+		}
+	}
+	m.absences = during
 	measured := time.Duration(0)
 	for _, a := range m.absences {
 		if a.from < measured || a.inForce < leader.at || !a.fault.Confirmed || !m.removes(a, leader.node) {

@@ -28,7 +28,9 @@ func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
 	parts := reachable(notes, span)
 	e := loadBoundsOf(notes, span)
 	n := successesIn(h, span, parts, e)
-	advice := func(from, to time.Duration, more string) string { return remedy(h, interval{from, to}, moreLoad+more) }
+	advice := func(from, to time.Duration, more string) func() string { // it reads all calls, and is seldom needed
+		return func() string { return remedy(h, interval{from, to}, moreLoad+more) }
+	}
 	if len(notes.Faults) == 0 {
 		all := n.before + n.during + n.after
 		if why := tooFew(all, length(parts, span), floor, "", advice(span.from, span.to, "")); why != "" {
@@ -153,16 +155,17 @@ func successesIn(h *history.History, span interval, quorate []interval, e loadBo
 
 // tooFew explains why n calls are too few for a period, with a remedy, or returns "" if they suffice. quorate is how
 // long a quorum was reachable in that period.
-func tooFew(n int, quorate time.Duration, wanted float64, where, remedy string) string {
+func tooFew(n int, quorate time.Duration, wanted float64, where string, remedy func() string) string {
 	switch rate := float64(n) / max(quorate.Seconds(), 1e-9); {
 	case n == 0:
-		return fmt.Sprintf("no operation succeeded%s: %s", where, remedy)
+		return fmt.Sprintf("no operation succeeded%s: %s", where, remedy())
 	case n < minCalls:
-		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s", prose.Count(n, "operation"), where, minCalls, remedy)
+		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s",
+			prose.Count(n, "operation"), where, minCalls, remedy())
 	case quorate >= minRatePeriod && rate < wanted:
 		return fmt.Sprintf("only %s succeeded%s in the %.1f s in which a quorum could be reached: %s a second, and %s are "+
 			"required (--min-rate): %s", prose.Count(n, "operation"), where, quorate.Seconds(), formatRate(rate),
-			formatRate(wanted), remedy)
+			formatRate(wanted), remedy())
 	}
 	return ""
 }

@@ -12,14 +12,15 @@ import (
 // step executes a call in the state from, and returns the resulting states that agree with the call's answer. There are
 // several only if the outcome depends on an index that is not known yet. It overwrites scratch, and stops early if
 // more returns false.
-func step(from, scratch *state, c *Call, steady Steady, more func() bool) (next []*state) {
+func step(from *state, scratch *scratch, c *Call, steady Steady, more func() bool) (next []*state) {
 	for choices := []int{}; more(); {
 		scratch.assign(from)
-		t := trial{state: scratch, call: c, steady: steady, choices: choices}
+		t := trial{state: &scratch.state, call: c, steady: steady, choices: choices, results: scratch.results[:0]}
 		if t.run(from) && !t.impossible {
 			t.compact()
-			next = append(next, t.clone())
+			next = append(next, t.clone(from))
 		}
+		scratch.results = t.results
 		// Advance to the next sequence of choices, like an odometer.
 		for choices = t.choices; len(choices) > 0 && choices[len(choices)-1] == 0; {
 			choices = choices[:len(choices)-1]
@@ -30,6 +31,12 @@ func step(from, scratch *state, c *Call, steady Steady, more func() bool) (next 
 		choices[len(choices)-1]--
 	}
 	return next
+}
+
+// scratch is memory that each trial reuses.
+type scratch struct {
+	state
+	results []key
 }
 
 // trial executes one call on a copy of a state.
@@ -80,7 +87,7 @@ func (t *trial) run(from *state) bool {
 		copy(t.keys, from.keys)
 	}
 	if failed != nil || !r.Txn {
-		t.results = nil
+		t.results = t.results[:0]
 	}
 	return !a.Delayed && slices.Equal(failed, a.Failed) && t.returned(a.Entries) && (failed != nil || !t.lockedEarly())
 }
@@ -134,7 +141,7 @@ func (t *trial) applyOther(op kvtree.Op, k *key) bool {
 		t.results = append(t.results, *k)
 		return exists || op.Verb == kvtree.GetOrEmpty
 	case kvtree.GetTree:
-		t.results = append(t.results, t.below(op.Key)...)
+		t.results = t.appendBelow(t.results, op.Key)
 	case kvtree.CheckNotExists:
 		return !exists
 	case kvtree.Delete, kvtree.DeleteCAS:
@@ -169,7 +176,9 @@ func (s *state) key(name string) *key {
 }
 
 // below returns the existing keys with a prefix.
-func (s *state) below(prefix string) (keys []key) {
+func (s *state) below(prefix string) []key { return s.appendBelow(nil, prefix) }
+
+func (s *state) appendBelow(keys []key, prefix string) []key {
 	for _, k := range s.keys {
 		if k.create != 0 && strings.HasPrefix(k.name, prefix) {
 			keys = append(keys, k)
@@ -264,7 +273,7 @@ func (t *trial) read(op kvtree.Op, a *kvtree.Answer) bool {
 	var names []string
 	switch k := t.key(op.Key); {
 	case op.Verb == kvtree.GetTree:
-		t.results = t.below(op.Key)
+		t.results = t.appendBelow(t.results, op.Key)
 	case op.Verb == kvtree.Keys:
 		for _, k := range t.below(op.Key) {
 			if i := strings.Index(k.name[len(op.Key):], op.Separator); op.Separator != "" && i >= 0 {
@@ -273,7 +282,7 @@ func (t *trial) read(op kvtree.Op, a *kvtree.Answer) bool {
 			names = append(names, k.name)
 		}
 	case k.create != 0:
-		t.results = []key{*k}
+		t.results = append(t.results, *k)
 	}
 	return t.returned(a.Entries) && slices.Equal(slices.Compact(names), a.Keys) &&
 		(t.call.IgnoreIndex || t.indexed(op, a.Index))

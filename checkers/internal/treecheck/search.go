@@ -94,7 +94,7 @@ type search struct {
 	// visited records, for each state and set of completed calls, the sets of indeterminate calls that led there.
 	visited map[string][][]int
 	serial  int
-	scratch state
+	scratch scratch
 }
 
 // Check returns nil if the calls are linearizable. Its result means nothing if the budget is exceeded.

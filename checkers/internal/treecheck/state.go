@@ -46,8 +46,18 @@ func newState(names []string) *state {
 	return s
 }
 
-func (s *state) clone() *state {
-	return &state{slices.Clone(s.keys), slices.Clone(s.sessions), slices.Clone(s.indices), s.floor}
+// clone returns a copy that shares what it can with an earlier copy. Most calls change no key and no session, and
+// only the indices of a copy may be changed.
+func (s *state) clone(earlier *state) *state {
+	return &state{shared(s.keys, earlier.keys), shared(s.sessions, earlier.sessions), slices.Clone(s.indices), s.floor}
+}
+
+// shared returns the earlier list if it equals the current one, or else a copy of the current one.
+func shared[T comparable](current, earlier []T) []T {
+	if slices.Equal(current, earlier) {
+		return earlier
+	}
+	return slices.Clone(current)
 }
 
 // assign makes s a copy of another state, and reuses its memory.
