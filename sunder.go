@@ -9,12 +9,14 @@
 package sunder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers"
@@ -58,6 +60,7 @@ type Runner struct {
 func Run(ctx context.Context, t harness.Test) (Outcome, error) { return Runner{}.Run(ctx, t) }
 
 // Run runs a test, checks its history, and writes its report. Unset fields get the values of [WithDefaults].
+// The default MemoryLimit is the Memory of the options, or two thirds of GOMEMLIMIT if that is less.
 //
 // The error says why the run ended early, or why its results could not be written. The outcome is meaningful even then:
 // a partial history is checked too, and a violation in it is real. If ctx is canceled, the faults are healed and the
@@ -77,6 +80,7 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	t.About.KnownBugs = slices.Concat(t.About.KnownBugs, r.Options.Accepted) // likewise
 	t.About.Thresholds = slices.Concat(t.About.Thresholds, r.Options.Thresholds)
 	t.FailOnKnownBugs = t.FailOnKnownBugs || r.Options.FailOnKnownBugs
+	t.MemoryLimit = cmp.Or(t.MemoryLimit, r.memoryLimit())
 	stop := func() {}
 	if t.Judge == nil {
 		notLive := func(name string) bool { return slices.Contains(r.NotLive, name) }
@@ -139,6 +143,12 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 		o.Report = file
 	}
 	return o, err
+}
+
+// memoryLimit returns the memory that the check of a run may take. A third of the runtime's limit is left for garbage.
+func (r Runner) memoryLimit() uint64 {
+	ofRuntime := uint64(debug.SetMemoryLimit(-1)) // a negative argument changes nothing
+	return min(r.Options.WithDefaults().Memory, ofRuntime/3*2)
 }
 
 func (r Runner) registry() checkers.Registry {

@@ -54,6 +54,7 @@ type liveStream struct {
 type livePrefix struct {
 	history.History
 	fresh bool          // it has unchecked events
+	text  int           // the bytes of its values
 	idle  time.Duration // the next check must not start before this time
 }
 
@@ -92,6 +93,8 @@ const (
 	// liveKeyEvents limits the events kept for one key, and for the whole history. Longer ones are left to the final
 	// check.
 	liveKeyEvents = 1 << 20
+	// liveText likewise limits the values of the whole history. Decoded, more would exceed liveMemory.
+	liveText = liveMemory / 3
 	// A key is dropped once it has been idle for both retireAfter and retireEvents events. Time alone is not enough:
 	// workloads retire keys by the number of calls, and return to the same keys after an outage.
 	retireAfter  = 10 * time.Second
@@ -161,6 +164,7 @@ func (l *Live) Stop() {
 
 func (l *Live) work() {
 	defer close(l.findings)
+	defer func() { l.streams = nil }() // the final check needs the memory
 	tick := time.NewTicker(liveInterval)
 	defer tick.Stop()
 	for {
@@ -250,7 +254,8 @@ func (l *liveStream) take(e history.Event) {
 	if l.whole != nil {
 		_ = l.whole.Append(e) // the final check reports malformed events
 		l.whole.fresh = true
-		if l.whole.Len() > liveKeyEvents {
+		l.whole.text += len(e.Value)
+		if l.whole.Len() > liveKeyEvents || l.whole.text > liveText {
 			l.whole = nil
 		}
 	}

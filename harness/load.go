@@ -38,12 +38,15 @@ type loadPhase struct {
 	failovers []history.FailureKind // see [fault.View].Failovers
 	// tolerant says that some known bug does not make the run invalid.
 	tolerant bool
-	// overtime is how long faults went on beyond their time.
+	// overtime is how long faults went on beyond their time. It is negative if the load was shortened.
 	overtime time.Duration
+	// full is closed once the history has reached the memory limit. shortened says that the faults ended for that.
+	full      <-chan struct{}
+	shortened bool
 }
 
-// injectFaults runs all fault streams until shortly before the time limit, or until loading ends. When it returns,
-// every fault is healed, or the error says which is not.
+// injectFaults runs all fault streams until shortly before the time limit, until the history is full, or until loading
+// ends. When it returns, every fault is healed, or the error says which is not.
 func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 	t, env := p.test, &p.faults
 	ctx, cancel := context.WithCancel(loading)
@@ -64,9 +67,20 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 		p.awaitUpgrade(ctx)
 		p.overtime = time.Since(due)
 	})
+	env.Guard.Spawn(&timer, "the memory limit", func() {
+		select {
+		case <-ctx.Done():
+		case <-p.full:
+			p.shortened = true
+			cancel()
+		}
+	})
 	err := p.restartExited(ctx)
 	cancel()
 	timer.Wait()
+	if p.shortened { // the healed cluster still gets its usual load
+		p.overtime = time.Since(env.Ledger.Began) - t.faultTime()
+	}
 	return errors.Join(err, running.Wait())
 }
 

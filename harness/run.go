@@ -94,6 +94,7 @@ type runner struct {
 	monotonic int64 // [node.Monotonic] at the start
 	guard     *panics.Guard
 	file      *historyFile
+	memory    *memoryGauge
 	record    observe.Recorder
 	logs      nodelog.Files
 	status    *runStatus
@@ -116,6 +117,8 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 	if t.Judge != nil {
 		log.Tell(file.tellJudge)
 	}
+	r.memory = newMemoryGauge(t.MemoryLimit)
+	log.Tell(r.memory.count)
 	r.record = observe.Recorder{Log: log}
 	r.status = &runStatus{test: t, record: r.record}
 
@@ -283,6 +286,7 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 		Comparer: r.comparer, Guard: r.guard, EndLoad: endLoad, Seed: r.test.Seed, Rush: r.clients.RushTo,
 		Upgrading: r.test.Upgrades(), Slow: r.test.About.Attached || r.test.Upgrades() || r.test.demands(capability.NodeStop),
 	}}
+	phase.full = r.memory.full
 	if locator, ok := r.test.Target.(target.OperationLocator); ok {
 		phase.functions = locator.OperationFunctions()
 	}
@@ -309,7 +313,11 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 		phase.coolDown(ctx, loading)
 	}
 	stopClients()
-	r.record.Note(history.FMachine, observe.Encode(stopWatching()))
+	used := stopWatching()
+	if phase.shortened {
+		used.MemoryLimit = r.test.MemoryLimit
+	}
+	r.record.Note(history.FMachine, observe.Encode(used))
 	return cpuWait, err
 }
 

@@ -57,6 +57,9 @@ type Test struct {
 	// TimeLimit is how long clients call. Faults end a little earlier, so that the healed cluster has load too.
 	// A rolling upgrade, or a fault stream with a series, extends it until it is complete.
 	TimeLimit time.Duration
+	// MemoryLimit ends the load before TimeLimit, once checking the history would take about that many bytes. The run
+	// then finishes as usual. 0 means no limit.
+	MemoryLimit uint64
 	// OpTimeout is how long a client waits for an answer.
 	OpTimeout time.Duration
 	// Speed runs the clocks of all members that many times as fast as real time, so that a run has more elections and

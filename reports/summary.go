@@ -195,6 +195,9 @@ func (r Run) Summarize() Summary {
 	if suspects := story.Suspects(r.History, r.Results); suspects != "" {
 		s.Why = suspects + " " + s.Why
 	}
+	if shortened := r.History.Notes().Shortened(); shortened != "" && s.Verdict != checking.Invalid {
+		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + shortened + "."
+	}
 	// A busy machine does not excuse a violation.
 	starved := liveness.Starved(r.History)
 	if starved != "" && s.Verdict != checking.Invalid && !strings.Contains(s.Why, starved) {

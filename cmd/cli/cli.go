@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/daemons"
+	"github.com/sunder-dev/sunder/cmd/internal/gctune"
 	"github.com/sunder-dev/sunder/cmd/internal/scorecmd"
 	"github.com/sunder-dev/sunder/cmd/internal/setup"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
@@ -32,6 +33,7 @@ import (
 // once. A hang-up or a closed output also ends it gracefully.
 func Main(c Catalogue) {
 	netns.Arrive()
+	gctune.Apply()
 	os.Exit(Execute(cmdline.UntilSignal(), c, os.Args[1:], os.Stdout, os.Stderr))
 }
 

@@ -1,6 +1,9 @@
 package history
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // PlannedFailover is a failover that the run's nemesis includes if it can.
 type PlannedFailover struct {
@@ -19,13 +22,27 @@ type RuledOut struct {
 // String returns a sentence.
 func (r RuledOut) String() string { return fmt.Sprintf("No %s: %s.", r.Faults, r.Why) }
 
-// Omissions says what the run did not do and why, in one sentence each: the planned failovers that were not completed,
-// and the kinds of fault that were ruled out.
+// Shortened returns a clause that says when the memory limit ended the load, or "" if it did not.
+func (n *Notes) Shortened() string {
+	load, loaded := n.Phase(PhaseLoad)
+	if !loaded || n.Machine == nil || n.Machine.MemoryLimit == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the load ended early, after %v, because checking more would take over %d MiB of memory",
+		(load.To - load.From).Round(time.Second), n.Machine.MemoryLimit>>20)
+}
+
+// Omissions says what the run did not do and why, in one sentence each: the rest of a shortened load, the planned
+// failovers that were not completed, and the kinds of fault that were ruled out.
 func (n *Notes) Omissions() (sentences []string) {
 	if n.Test == nil {
 		return nil
 	}
 
+	if why := n.Shortened(); why != "" {
+		sentences = append(sentences, "No full-length test: "+why+
+			" (the least of --check-memory, two thirds of GOMEMLIMIT, and half of the machine or container).")
+	}
 	completed := n.LeaderFailures()
 	for _, planned := range n.Test.Failovers {
 		if !hasKind(completed, planned.Kind) {
@@ -44,7 +61,7 @@ func (n *Notes) whyOmitted(planned PlannedFailover) string {
 	switch {
 	case planned.Obstacle != "":
 		return planned.Obstacle
-	case failedFast || !finished:
+	case failedFast || !finished || n.Shortened() != "":
 		return "the run ended early"
 	case hasKind(n.failoverAttempts(), planned.Kind):
 		return "it was tried, but no other member was elected in time"

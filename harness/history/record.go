@@ -334,6 +334,8 @@ type Machine struct {
 	Idle   float64 `json:"idle,omitempty"`
 	Ours   float64 `json:"ours,omitempty"`
 	Others float64 `json:"others,omitempty"`
+	// MemoryLimit is the limit that ended the load early, or 0. In Go, see [Notes.Shortened].
+	MemoryLimit uint64 `json:"memory_limit_bytes,omitempty"`
 }
 
 // Awaited is the argument of the operation await, which blocks until its key changes.

@@ -139,6 +139,9 @@ func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 	if t, ok := h.Test(); ok {
 		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, history.NemesisTitle(t.Nemesis), t.Seed)
 	}
+	if shortened := h.Notes().Shortened(); shortened != "" {
+		about += "; " + shortened
+	}
 	if starved := liveness.Starved(h); starved != "" {
 		about += "; " + starved
 	}

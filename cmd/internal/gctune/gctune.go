@@ -1,0 +1,49 @@
+// Package gctune fits Go's garbage collector to long histories and small machines.
+package gctune
+
+import (
+	"math"
+	"os"
+	"runtime/debug"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+)
+
+const (
+	// percent lets the heap grow by half between collections, and not by all of its size. Much of a large heap is the
+	// history, which has no pointers and costs the collector nothing.
+	percent = 50
+	// ballastBytes keeps that from doubling the collections of a small heap, as that of a controller under load.
+	ballastBytes = 32 << 20
+)
+
+// ballast counts as heap, but is never touched and so takes no memory.
+var ballast []byte //nolint:unused // only its size matters
+
+// Apply tunes the collector of this process. GOGC and GOMEMLIMIT keep their effect.
+func Apply() {
+	if os.Getenv("GOGC") == "" {
+		ballast = make([]byte, ballastBytes)
+		debug.SetGCPercent(percent)
+	}
+	if os.Getenv("GOMEMLIMIT") != "" {
+		return
+	}
+	if limit, ok := limitOf(memlimit.FromCgroup, memlimit.FromSystem); ok {
+		debug.SetMemoryLimit(limit)
+	}
+}
+
+// limitOf returns three quarters of the least known limit. The rest is for the servers, which may share it.
+func limitOf(sources ...memlimit.Provider) (limit int64, ok bool) {
+	for _, source := range sources {
+		bytes, err := source()
+		if err != nil || bytes == 0 { // there is no such limit, or this system does not tell
+			continue
+		}
+		if share := int64(min(bytes, math.MaxInt64)) / 4 * 3; !ok || share < limit {
+			limit, ok = share, true
+		}
+	}
+	return limit, ok
+}
