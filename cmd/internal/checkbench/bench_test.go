@@ -26,11 +26,14 @@ var (
 	rounds   = flag.Int("check.rounds", 3, "runs of each command, of which the cheapest counts")
 	program  = flag.String("check.program", "", "sunder to measure (default: built from the working tree)")
 	baseline = flag.String("check.baseline", "", "sunder to compare with (default: built from commit "+baselineCommit+")")
+	release  = flag.String("check.release", "", "released sunder (default: built from commit "+releaseCommit+")")
+	recorded = flag.String("check.recorded", "", "histories of valid runs of that release to compare on too, with commas")
 	keep     = flag.String("check.keep", "", "directory in which to keep the histories, for profiling")
 )
 
 const (
 	baselineCommit = "8b19a79"
+	releaseCommit  = "28faadf8"
 	root           = "../../.."
 )
 
@@ -47,9 +50,11 @@ var (
 	shortLines = input{"short-lines", terse, []string{"linear"}}
 	listAppend = input{"list-append", transactions("append", false), []string{"cycles"}}
 	manyBanks  = input{"banks", banks, []string{"bank"}}
+	etcdCalls  = input{"revisions", revisions, []string{"kv", "watch"}}
+	treeKeys   = input{"trees", trees, []string{"tree"}}
 
 	inputs = []input{
-		oneKey, manyKeys, shortLines, listAppend, manyBanks,
+		oneKey, manyKeys, shortLines, listAppend, manyBanks, etcdCalls, treeKeys,
 		{"50-clients", fewValues, []string{"linear"}},
 		{"20-writers", crowdedTrees, []string{"tree"}},
 		{"revisions-many-keys", wideStore, []string{"kv"}},
@@ -59,8 +64,6 @@ var (
 		{"restored", run(restored), []string{"restore", "eventual"}},
 		{"sets", sets, []string{"set"}},
 		{"counters", counters, []string{"counter"}},
-		{"revisions", revisions, []string{"kv", "watch"}},
-		{"trees", trees, []string{"tree"}},
 		{"waits", run(waits), []string{"wakeup"}},
 		{"locks", locks, []string{"mutex", "fencing"}},
 		{"leases", leases, []string{"lease"}},
@@ -172,6 +175,7 @@ func BenchmarkCheck(b *testing.B) {
 		file := listAppend.file(b, *calls)
 		compare(b, []string{sunder, "check", file}, []string{old, "check", file})
 	})
+	b.Run("release", benchmarkRelease(sunder))
 	b.Run("registers/"+manyBanks.name, func(b *testing.B) {
 		compare(b, []string{sunder, "check", manyBanks.file(b, *calls)}, []string{sunder, "check", manyKeys.file(b, *calls)})
 	})
@@ -186,5 +190,22 @@ func BenchmarkCheck(b *testing.B) {
 				})
 			}
 		})
+	}
+}
+
+// benchmarkRelease compares a sunder with the last release, on the key-value APIs and on recorded runs. Both must find
+// each history valid.
+func benchmarkRelease(sunder string) func(*testing.B) {
+	return func(b *testing.B) {
+		old := build(b, *release, func() string { return checkout(b, releaseCommit) })
+		both := func(b *testing.B, args ...string) {
+			compare(b, append([]string{sunder, "check"}, args...), append([]string{old, "check"}, args...))
+		}
+		for _, in := range []input{etcdCalls, treeKeys} {
+			b.Run(in.name, func(b *testing.B) { both(b, "--checker", strings.Join(in.checkers, ","), in.file(b, *calls)) })
+		}
+		for file := range strings.FieldsFuncSeq(*recorded, func(r rune) bool { return r == ',' }) {
+			b.Run(filepath.Base(file), func(b *testing.B) { both(b, file) })
+		}
 	}
 }
