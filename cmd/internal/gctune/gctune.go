@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// percent lets the heap grow by half between collections, and not by all of its size. Much of a large heap is the
+	// percent is how much the heap grows between collections. Go's default doubles it, but much of a large heap is the
 	// history, which has no pointers and costs the collector nothing.
-	percent = 50
-	// ballastBytes keeps that from doubling the collections of a small heap, as that of a controller under load.
-	ballastBytes = 32 << 20
+	percent = 30
+	// ballastBytes keeps collections rare while the heap is small, as it is in a controller under load.
+	ballastBytes = 64 << 20
 )
 
 // ballast counts as heap, but is never touched and so takes no memory.
