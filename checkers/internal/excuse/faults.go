@@ -186,14 +186,14 @@ func removals(l *Ledger) (all []Window) {
 	for _, f := range l.notes.Faults {
 		for _, node := range f.Took.Erased {
 			w := Window{Node: node, From: f.Began, To: f.Healed}
-			if !f.Confirmed {
-				// The member may apply its removal long before the harness learns of it, and a live checker looks meanwhile.
-				w.To = history.Never
-			}
-			if at, ok := l.removed(w); ok {
+			switch at, ok := l.removed(w); {
+			case ok:
 				w.To = after(at, margin) // a log is read with some delay
-			} else if f.Confirmed || f.Nothing {
+			case f.Confirmed || f.Nothing:
 				continue
+			default:
+				// The member may apply its removal long before the harness learns of it, and a live checker looks meanwhile.
+				w.To = after(w.To, margin)
 			}
 			all = append(all, w)
 		}
