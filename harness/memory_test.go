@@ -25,8 +25,11 @@ func TestAFullHistoryEndsTheLoad(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "mix")
 				test.TimeLimit, test.MemoryLimit = time.Minute, c.limit
+				test.About.Thresholds = []string{"downtime.max<1m"}
 				h, results, err := run(t, t.Context(), test)
 				require.NoError(t, err)
+				require.Equal(t, c.shortened, results["threshold"].Verdict == checking.Unknown, results["threshold"].Why)
+				delete(results, "threshold")
 				for _, r := range results {
 					require.Equal(t, checking.Valid, r.Verdict, "%s: %s", r.Checker, r.Why)
 				}

@@ -93,10 +93,12 @@ func TestRestore(t *testing.T) {
 		system *restorable
 		disks  int
 		want   checking.Verdict
+		memory uint64
 	}{
-		"faithful":    {&restorable{}, 5, checking.Valid},
-		"empty":       {&restorable{damage: func(values map[string]*string) { clear(values) }}, 5, checking.Invalid},
-		"never saved": {&restorable{saveErr: io.ErrShortWrite}, 0, checking.Unknown},
+		"faithful":    {&restorable{}, 5, checking.Valid, 0},
+		"shortened":   {&restorable{}, 5, checking.Valid, 48 << 10},
+		"empty":       {&restorable{damage: func(values map[string]*string) { clear(values) }}, 5, checking.Invalid, 0},
+		"never saved": {&restorable{saveErr: io.ErrShortWrite}, 0, checking.Unknown, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -104,12 +106,14 @@ func TestRestore(t *testing.T) {
 				system.Fake = harnesstest.New(harnesstest.Mistakes{})
 				test := newTest(t, system.Fake, "none")
 				test.Target, test.Fleet, test.Restore, test.Rate = system, system, true, 20
+				test.MemoryLimit = c.memory
 				test.About.Checkers = []string{"restore"}
 				for _, call := range test.Workload.(workload.Enumerable).ReadAll(1000) {
 					system.keys = append(system.keys, call.Key)
 				}
-				_, results, err := run(t, t.Context(), test)
+				h, results, err := run(t, t.Context(), test)
 				require.NoError(t, err)
+				require.Equal(t, c.memory > 0, h.End() < test.TimeLimit*2/3)
 				require.Equal(t, c.want, results["restore"].Verdict, results["restore"].Why)
 				require.EqualValues(t, c.disks, system.disks.Load())
 			})

@@ -301,7 +301,7 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 	stopWatching := machine.Watch(processes)
 	stopClients := r.clients.Start(ctx, r.ledger.Began)
 	if r.backup != nil {
-		defer r.guard.Background("the snapshot", r.backup.Save)()
+		defer r.guard.Background("the snapshot", func(ctx context.Context) { r.backup.Save(ctx, r.memory.late) })()
 	}
 	err = phase.injectFaults(loading, ctx)
 

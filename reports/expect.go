@@ -146,6 +146,8 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 		return Unknown, checking.BugMissed, s.Why
 	case s.Verdict == checking.Unknown:
 		return Unknown, cmp.Or(s.Reason, checking.Undecided), s.Why
+	case mismatch != "" && s.Shortened != "":
+		return Unknown, checking.TestedTooLittle, "a violation was expected and none was found, but " + s.Shortened
 	case mismatch != "":
 		return Failed, "", "a violation was expected, and none was found"
 	}
@@ -162,6 +164,9 @@ func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
 		return nil
 	}
 
+	if s.Shortened != "" {
+		gaps = append(gaps, checking.Unknownf("the load was not complete").Because(checking.TestedTooLittle))
+	}
 	recorded := len(s.Complete)+len(s.Partial) > 0
 	for signature := range strings.SplitSeq(signatures, ",") {
 		checker, _, _ := strings.Cut(signature, "/")

@@ -126,6 +126,20 @@ func TestLacksNeedsACompleteCheck(t *testing.T) {
 	}
 }
 
+// The rest of the load might have shown what is missing.
+func TestAShortenedRunProvesNoAbsence(t *testing.T) {
+	s := Summary{Verdict: checking.Valid, Complete: []string{"linear"}, Shortened: "the load ended early"}
+	for expect, want := range map[Expectation]Status{
+		ExpectValid:               Passed,
+		"lacks:linear/stale-read": Unknown,
+		ExpectInvalid:             Unknown,
+		"finds:linear/stale-read": Unknown,
+	} {
+		status, _, why := expect.Judge(s, "")
+		require.Equal(t, want, status, "%s: %s", expect, why)
+	}
+}
+
 func TestAUsersCheckerOfRaftsRulesIsIgnoredToo(t *testing.T) {
 	s := Summary{Verdict: checking.Invalid, Violated: []string{"linear", "own"}}
 	require.NotEmpty(t, Expectation("invalid:linear").Unmet(s))

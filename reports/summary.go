@@ -46,6 +46,8 @@ type Summary struct {
 	Remedy string          `json:"remedy,omitempty"`
 	// CutShort says that the run was interrupted or killed, whatever its verdict. An error or --fail-fast does not count.
 	CutShort bool `json:"cut_short,omitempty"`
+	// Shortened says why the load ended before its time limit, if the memory limit ended it.
+	Shortened string `json:"shortened,omitempty"`
 	// Exits lists servers that exited by themselves, whatever the verdict, unless a finding accounts for the exit.
 	Exits []liveness.Exit `json:"exits,omitempty"`
 	// Violated lists the checkers that found a violation. Expect is the run's expectation, if it has one.
@@ -195,8 +197,9 @@ func (r Run) Summarize() Summary {
 	if suspects := story.Suspects(r.History, r.Results); suspects != "" {
 		s.Why = suspects + " " + s.Why
 	}
-	if shortened := r.History.Notes().Shortened(); shortened != "" && s.Verdict != checking.Invalid {
-		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + shortened + "."
+	s.Shortened = r.History.Notes().Shortened()
+	if s.Shortened != "" && s.Verdict != checking.Invalid {
+		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + s.Shortened + "."
 	}
 	// A busy machine does not excuse a violation.
 	starved := liveness.Starved(r.History)
@@ -254,7 +257,8 @@ func (r Run) Summarize() Summary {
 		s.Rate = float64(s.OK-canaryReads) / (span.To - span.From).Seconds()
 	}
 	s.Faults, s.Coverage, s.APICoverage = len(notes.Faults), CoverageOf(r.History), APICoverageOf(r.History)
-	s.Starved, s.Missed = liveness.Starved(r.History), checkers.Missed(r.Results)
+	s.Starved = liveness.Starved(r.History)
+	s.Missed = checkers.Missed(r.Results) && s.Shortened == "" // the rest of the load might have found it
 	s.Failures, _ = countFaults(notes.Faults, false)
 	s.Maintenance, _ = countFaults(notes.Faults, true)
 	s.Availability = r.availability()

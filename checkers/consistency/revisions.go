@@ -193,8 +193,7 @@ func (s *replayCache) take(ctx context.Context, h *history.History, memory uint6
 	}
 	// A replay holds each call and each change, decoded. Its searches have fixed bounds.
 	b := budget.New(ctx, memory)
-	const callBytes = 256
-	for c := range checkutil.Budgeted(b, callBytes, h.Calls()) {
+	for c := range checkutil.Budgeted(b, 2*checkutil.CallBytes, h.Calls()) {
 		b.Reserve(3 * (len(c.Asked().Text()) + len(c.Answer().Text())))
 	}
 	if err := b.Err(); err != nil {

@@ -71,12 +71,12 @@ func treesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) (map[
 		process int
 	}
 	last := make(map[client]*treecheck.Call)
-	for op := range checkutil.Budgeted(b, checkutil.OpBytes, h.Calls()) {
+	for op := range checkutil.Budgeted(b, checkutil.CallBytes, h.Calls()) {
 		if !slices.Contains([]string{kvtree.FRead, kvtree.FWait, kvtree.FWrite, kvtree.FTxn, kvtree.FSession}, op.F()) {
 			continue
 		}
 		asked, answered := op.Asked().Text(), op.Answer().Text()
-		b.Reserve(8 * (len(asked) + len(answered))) // as structs
+		b.Reserve(3 * (len(asked) + len(answered))) // as structs
 		c := &treecheck.Call{ID: op.Index(), Begin: op.Begin(), End: op.End()}
 		if json.Unmarshal(asked, &c.Request) != nil || !wellFormed(c.Request) {
 			return nil, fmt.Errorf("event %d is not a valid request of the workload tree", op.Index())

@@ -107,6 +107,9 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	case exceeded && t.statistic != "max" && loadCutShort(h.Notes()):
 		return checking.Unknownf("%s is exceeded so far (%s), but the run was cut short", t.text, said).
 			Because(checking.CutShort)
+	case h.Notes().Shortened() != "" && (!exceeded || t.statistic != "max"):
+		return checking.Unknownf("%s is not decided (so far %s), because %s", t.text, said, h.Notes().Shortened()).
+			Because(checking.TestedTooLittle)
 	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h)).Because(checking.TestedTooLittle)
 	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):

@@ -38,7 +38,8 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 	f.engine = engineFlag(checking.DefaultOptions().Engine)
 	flags.DurationVar(&f.time, "check-timeout", checking.DefaultOptions().Time, "time limit of each checker")
 	f.memory = mebibytes(checking.DefaultOptions().Memory >> 20)
-	flags.Var(&f.memory, "check-memory", "memory limit of each checker in MiB, not counting the history")
+	flags.Var(&f.memory, "check-memory",
+		"memory limit of each checker in MiB; a run ends its load before its check would need more")
 	flags.Var(&f.engine, "engine",
 		"linearizability algorithm: "+cmdline.Join(register.Engines())+"; auto picks the fastest exact one for each key")
 	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy: "+cmdline.Join(serial.Models())+

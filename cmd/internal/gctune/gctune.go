@@ -22,15 +22,14 @@ var ballast []byte //nolint:unused // only its size matters
 
 // Apply tunes the collector of this process. GOGC and GOMEMLIMIT keep their effect.
 func Apply() {
-	if os.Getenv("GOGC") == "" {
+	if limit, ok := limitOf(memlimit.FromCgroup, memlimit.FromSystem); ok && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(limit)
+	}
+	// The ballast counts against the limit, and a small limit keeps the heap small anyway.
+	const leastLimit = 8 * ballastBytes
+	if os.Getenv("GOGC") == "" && debug.SetMemoryLimit(-1) >= leastLimit {
 		ballast = make([]byte, ballastBytes)
 		debug.SetGCPercent(percent)
-	}
-	if os.Getenv("GOMEMLIMIT") != "" {
-		return
-	}
-	if limit, ok := limitOf(memlimit.FromCgroup, memlimit.FromSystem); ok {
-		debug.SetMemoryLimit(limit)
 	}
 }
 

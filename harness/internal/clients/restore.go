@@ -40,11 +40,14 @@ func NewBackup(pool *Pool, file string, started time.Time) *Backup {
 	}
 }
 
-// Save waits for the last third of the load, and then asks one member after the other for a snapshot, until one has
-// delivered it or ctx ends.
-func (b *Backup) Save(ctx context.Context) {
-	if !wait.Sleep(ctx, b.pool.TimeLimit*2/3) {
+// Save waits for the last third of the load, which begins early if late is closed. It then asks one member after the
+// other for a snapshot, until one has delivered it or ctx ends.
+func (b *Backup) Save(ctx context.Context, late <-chan struct{}) {
+	select {
+	case <-ctx.Done():
 		return
+	case <-time.After(b.pool.TimeLimit * 2 / 3):
+	case <-late:
 	}
 	turn := b.pool.Seed
 	err := wait.Retry(ctx, control.PollInterval, func(ctx context.Context) error {
