@@ -38,7 +38,7 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 		f.why += "; leadership had just changed, and a deposed leader can still renew or end leases"
 		f.variant += "-in-handover"
 	case excuse.RetriedExpiry:
-		f.why += "; the leader had been deposed earlier, and now retries the expiries that failed then"
+		f.why += "; the leader had been deposed or had tried to hand over, and now retries the expiries that failed then"
 		f.variant += "-on-retry"
 	case excuse.LateRenewal:
 		f.why += "; the session's end may already have been proposed when the renewal came"

@@ -70,6 +70,16 @@ func (state) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 		see(p, s.Index, s.At, s.Node, s.What.Sum)
 	}
+	outdated := takeOutdated(h, seen)
+	rest := compareStates(h, seen, settled)
+	if rest.Verdict == checking.Invalid { // it is the more serious one
+		return rest
+	}
+	return checking.Combine(rest, outdated...)
+}
+
+// compareStates judges the observed states. Those from the time settled on are of the healed cluster.
+func compareStates(h *history.History, seen map[logPosition][]ObservedState, settled time.Duration) checking.Result {
 	var compared, before int // positions compared: all, and those before the last heal
 	var differ []logPosition
 	agree := make(map[string]bool)
@@ -106,7 +116,7 @@ func (state) check(b *budget.Budget, h *history.History) checking.Result {
 			"after the last heal, no two nodes were seen at the same log index, so no states were compared: " +
 				"raise --recover-timeout").Because(checkutil.OutageReason(h))
 	}
-	for _, node := range notes.MembersAt(h.End()) {
+	for _, node := range h.Notes().MembersAt(h.End()) {
 		if !agree[node] {
 			return checking.Unknownf(
 				"after the last heal, %s was never seen at the same log index as another node, so its state was "+

@@ -39,6 +39,32 @@ func TestStateOfParts(t *testing.T) {
 	}
 }
 
+// Only the node that has installed an outdated snapshot may differ for that reason, and not in its keys.
+func TestStateAfterAnOutdatedSnapshot(t *testing.T) {
+	for _, c := range []struct{ odd, part, detail string }{
+		{"n3", "members", "diverged-state/members-after-outdated-snapshot n1@4 !n3@4"},
+		{"n2", "members", "diverged-state/members n1@4 !n2@4"},
+		{"n3", "", "diverged-state n1@4 !n3@4"},
+	} {
+		h := &history.History{}
+		nodes := []string{"n1", "n2", "n3"}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: nodes})
+		checktest.AddNote(t, h, 0, history.Controller, history.FTap, "", history.Tap{Protocol: "raft"})
+		checktest.AddNote(t, h, 1, history.Observer, history.FStatus, "n3", history.Status{Role: "follower", Commit: 9})
+		checktest.AddNote(t, h, 2, history.Observer, history.FMessage, "n1",
+			history.Message{Type: history.MessageSnapshot, To: "n3", Index: 5, Sent: checktest.Millis(2)})
+		checktest.AddNote(t, h, 3, history.Observer, history.FTold, "n3", history.Told{What: history.ToldInstalledSnapshot})
+		for _, node := range nodes {
+			hash := history.Hash{Part: c.part, Revision: 9, Sum: "new"}
+			if node == c.odd {
+				hash.Sum = "old"
+			}
+			checktest.AddNote(t, h, 4, history.Observer, history.FHash, node, hash)
+		}
+		checktest.RequireResult(t, checktest.Check(t, "state", h), checking.Invalid, c.detail)
+	}
+}
+
 // states builds a history of the hashes that nodes reported, and of the time when all faults were healed.
 type states struct {
 	t *testing.T

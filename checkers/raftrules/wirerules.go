@@ -264,7 +264,7 @@ func (r *raftRules) checkTerm(m wireNote) {
 			case len(led) == 0:
 			case r.excuses.HeartbeatRaced(m.Node, high.What, m.What, r.entered[key], led[0].What.Sent):
 				variant = "skipped-term" // it adopted two new terms in the wrong order
-			case excuse.CandidacyRaced(high.What, m.What, led[0].What.Sent):
+			case r.excuses.CandidacyRaced(m.Node, high.What, m.What, led[0].What.Sent):
 				variant = "new-candidate"
 			}
 			why := fmt.Sprintf("%s was in term %d at %s, but acted in term %d at %s%s", prose.Quote(m.Node), high.What.Term,

@@ -20,7 +20,7 @@ var upstreamBugs = []target.UpstreamBug{
 		Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
 	},
 	{
-		Ref: "consul/retried-expiry", About: "a server that leads again ends sessions that were renewed meanwhile",
+		Ref: "consul/retried-expiry", About: "a leader retries a failed expiry although the session was renewed",
 		Narrow: true, Planted: "consul-session-not-renewed",
 		Signatures: []string{"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry"},
 	},

@@ -80,6 +80,35 @@ func snapshot(at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldInstalledSnapshot}) }
 }
 
+func acked(index uint64, at time.Duration) event {
+	return func(l *Ledger) {
+		said(&l.notes.Messages, "n1", at, history.Message{Type: history.MessageAck, Index: index, Sent: at})
+	}
+}
+
+func committed(index uint64, at time.Duration) event {
+	return func(l *Ledger) { said(&l.notes.Statuses, "n1", at, history.Status{Commit: index}) }
+}
+
+func sentSnapshot(index uint64, at time.Duration) event {
+	return func(l *Ledger) {
+		said(&l.notes.Messages, "n2", at, history.Message{Type: history.MessageSnapshot, To: "n1", Index: index, Sent: at})
+	}
+}
+
+func followsAgain(at time.Duration) event {
+	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldFollower}) }
+}
+
+// handsOver is an attempt of n1, the only leader, that fails after a second.
+func handsOver(at time.Duration) event {
+	return func(l *Ledger) {
+		won("n1", 1, 0)(l)
+		faultAt(at, at+s, history.Impact{Transfer: true})(l)
+		l.notes.Faults[0].InForce = at + s
+	}
+}
+
 func trait(t history.Trait) event     { return func(l *Ledger) { l.notes.Test.Traits[t] = true } }
 func tap(t history.Tap) event         { return func(l *Ledger) { said(&l.notes.Taps, "", 0, t) } }
 func machine(m history.Machine) event { return func(l *Ledger) { l.notes.Machine = &m } }
@@ -352,6 +381,10 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
 		},
 		RetriedExpiry: {
+			explains(run(consul, handsOver(7*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(7*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s-1, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 7*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 12*s), exited(11*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
 			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul).Explain(retried)),
 			explains(run(deposed, consul, again, exited(25*s)).Explain(retried), run(deposed, consul, again, exited(16*s)).Explain(retried)),
 			explains(run(deposed, consul, again).Explain(expiry(2*s, 25*s, 8*s, 24*s)), run(deposed, consul, again).Explain(expiry(2*s, 25*s+1, 8*s, 24*s))),
@@ -390,11 +423,19 @@ func TestBoundaries(t *testing.T) {
 			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
 			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
 		},
+		OutdatedSnapshot: {
+			begins(2*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s)), ends(4*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), exited(4*s)),
+			needs(acked(9, s), acked(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(acked(9, 2*s), acked(9, 2*s+1), sentSnapshot(8, 2*s), snapshot(3*s)),
+			needs(committed(9, s), committed(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(snapshot(3*s), snapshot(s), acked(9, s), sentSnapshot(8, 2*s)),
+			needs(nothing, exited(2*s), acked(9, s), committed(9, s), sentSnapshot(8, 5*s), snapshot(6*s)),
+		},
 		RacingCandidacy: {
-			decides(CandidacyRaced(request, answer(2, 5*s+s/10), s), CandidacyRaced(request, answer(2, 5*s+s/10+1), s)),
-			decides(CandidacyRaced(request, answer(2, 5*s), 5*s), CandidacyRaced(request, answer(2, 5*s), 5*s+1)),
-			decides(CandidacyRaced(request, answer(2, 5*s), s), CandidacyRaced(request, answer(1, 5*s), s)),
-			decides(CandidacyRaced(request, answer(2, 5*s), s), CandidacyRaced(history.Message{Term: 3, Sent: 5 * s}, answer(2, 5*s), s)),
+			decides(run(followsAgain(5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
+			decides(run(followsAgain(5*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s)).CandidacyRaced("n2", request, answer(2, 6*s), s)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s+s/10), s), run().CandidacyRaced("n1", request, answer(2, 5*s+s/10+1), s)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), 5*s), run().CandidacyRaced("n1", request, answer(2, 5*s), 5*s+1)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), s), run().CandidacyRaced("n1", request, answer(1, 5*s), s)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), s), run().CandidacyRaced("n1", history.Message{Term: 3, Sent: 5 * s}, answer(2, 5*s), s)),
 		},
 		MissingVoter: {
 			begins(10*s, fault(history.Impact{Erased: n1})),

@@ -236,11 +236,16 @@ func changedVoters(l *Ledger) (all []Window) {
 }
 
 // CandidacyRaced decides [RacingCandidacy], with the arguments of [Ledger.HeartbeatRaced]. The heartbeat was accepted
-// before the new term was stored, so the node is back in the old one at once.
-func CandidacyRaced(high, low history.Message, led time.Duration) bool {
+// before the new term was stored, so the node is back in the old one at once. Its next recorded answer can be later, for
+// example if it needs a snapshot first.
+func (l *Ledger) CandidacyRaced(node string, high, low history.Message, led time.Duration) bool {
 	const soon = 100 * time.Millisecond
-	return high.Type == history.MessageRequestVote && low.Started == high.Started && low.Term+1 == high.Term &&
-		led <= high.Sent && low.Asked <= high.Sent+soon
+	if high.Type != history.MessageRequestVote || low.Started != high.Started || low.Term+1 != high.Term || led > high.Sent {
+		return false
+	}
+	return low.Asked <= high.Sent+soon || slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
+		return t.Node == node && t.What.What == history.ToldFollower && t.At >= high.Sent && t.At <= high.Sent+soon
+	})
 }
 
 // RestartedTimer applies [TimerRestart]: it reports whether elections left no stretch between two times that is longer
@@ -277,4 +282,43 @@ func olderSnapshots(l *Ledger) (all []Window) {
 		}
 	}
 	return all
+}
+
+// outdatedSnapshots returns the periods after a process has installed a snapshot that was behind its own log.
+func outdatedSnapshots(l *Ledger) (all []Window) {
+	for _, m := range l.notes.Messages {
+		node, sent := m.What.To, m.What.Sent
+		if m.What.Type != history.MessageSnapshot || l.reachedBy(node, sent) <= m.What.Index {
+			continue
+		}
+		ended := l.ended(node, sent)
+		if slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
+			return t.Node == node && t.What.What == history.ToldInstalledSnapshot && t.At >= sent && t.At <= ended
+		}) {
+			all = append(all, Window{Node: node, From: sent, To: ended})
+		}
+	}
+	return all
+}
+
+// reachedBy returns the last index that the process of a node had acknowledged or committed by some time. It looks
+// only at the latest evidence of each kind, because a log can also become shorter.
+func (l *Ledger) reachedBy(node string, at time.Duration) (index uint64) {
+	for _, m := range slices.Backward(l.notes.Messages) {
+		if m.Node == node && m.What.Type == history.MessageAck && m.What.Index > 0 && m.What.Sent <= at {
+			if l.ended(node, m.What.Sent) >= at {
+				index = m.What.Index
+			}
+			break
+		}
+	}
+	for _, s := range slices.Backward(l.notes.Statuses) {
+		if s.Node == node && s.At <= at {
+			if l.ended(node, s.At) >= at {
+				index = max(index, s.What.Commit)
+			}
+			break
+		}
+	}
+	return index
 }

@@ -57,6 +57,9 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 			return DeposedRevoke
 		}
 	}
+	if sessions && l.retriedAfterTransfer(e) {
+		return RetriedExpiry
+	}
 	if sessions && l.lapsedJustBefore(e) {
 		return LateRenewal
 	}
@@ -181,14 +184,40 @@ func (l *Ledger) retried(r reign, e Expiry) bool {
 			break
 		}
 	}
-	for _, delay := range append([]time.Duration{0}, retries...) {
+	return l.retriedFrom(failed, append([]time.Duration{0}, retries...), e, func(again reign) bool {
+		return again.node == r.node && again.won > r.won && again.won < r.ended
+	})
+}
+
+// retriedAfterTransfer reports whether the timer of a session can have fired while its leader tried to hand over, and
+// whether the session ended when the same process retried that. Such a leader refuses proposals, even if it stays.
+func (l *Ledger) retriedAfterTransfer(e Expiry) bool {
+	for _, f := range l.notes.Faults {
+		if !f.Took.Transfer || f.Nothing {
+			continue
+		}
+		transfer := Window{From: f.Began, To: min(f.InForce, f.Healed)}
+		for _, fired := range l.lapses(e) {
+			failed := Window{From: max(fired.From, transfer.From), To: min(fired.To, transfer.To)}
+			sameLeader := func(r reign) bool { return r.won-margin <= failed.To }
+			if failed.From <= failed.To && l.retriedFrom(failed, retries, e, sameLeader) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// retriedFrom reports whether a lease can have ended at one of some delays after a failed attempt, in a reign that
+// qualifies.
+func (l *Ledger) retriedFrom(failed Window, delays []time.Duration, e Expiry, qualifies func(reign) bool) bool {
+	for _, delay := range delays {
 		delay = l.notes.Test.Real(delay)
 		// An attempt takes effect when it is committed, which a fault can delay.
 		attempt := Window{From: failed.From + delay, To: min(after(failed.To, delay), e.Gone)}
 		if attempt.From <= attempt.To && l.Uncovered(AnyFault, attempt.To, max(attempt.To, e.Alive)) <= margin &&
-			e.Alive <= l.drained(AnyNode, attempt.To) && slices.ContainsFunc(l.leaders(), func(again reign) bool {
-			return again.node == r.node && again.won > r.won && again.won < r.ended &&
-				attempt.overlaps(again.won-margin, again.replaced)
+			e.Alive <= l.drained(AnyNode, attempt.To) && slices.ContainsFunc(l.leaders(), func(r reign) bool {
+			return qualifies(r) && attempt.overlaps(r.won-margin, r.replaced)
 		}) {
 			return true
 		}
@@ -196,21 +225,31 @@ func (l *Ledger) retried(r reign, e Expiry) bool {
 	return false
 }
 
-// lapsedJustBefore reports whether Consul's timer for a session may have fired within a TTL before the promise. Time
-// under faults does not count, because they can keep the proposal to end the session from being applied.
-func (l *Ledger) lapsedJustBefore(e Expiry) bool {
+// lapses returns the periods in which Consul's timer for a session may have fired.
+func (l *Ledger) lapses(e Expiry) (all []Window) {
 	starts := slices.Clone(e.Renewals)
 	for _, r := range l.leaders() { // a new leader starts all timers again
 		if slices.ContainsFunc(e.Renewals, func(granted Renewal) bool { return granted.Sent < r.won }) {
 			starts = append(starts, Renewal{Sent: r.won - margin, Answered: r.won + margin})
 		}
 	}
-	return slices.ContainsFunc(starts, func(last Renewal) bool {
-		fired, latest := last.Sent+sessionTimer*e.TTL, after(last.Answered, sessionTimer*e.TTL)
-		return fired <= e.Promise.Answered && l.Uncovered(AnyFault, min(latest, e.Promise.Sent), e.Promise.Sent) <= e.TTL &&
-			!slices.ContainsFunc(e.Renewals, func(reset Renewal) bool {
-				return reset.Sent > last.Answered && reset.Answered < fired
-			}) && e.Alive <= l.drained(AnyNode, after(latest, margin))
+	for _, last := range starts {
+		fired := Window{From: last.Sent + sessionTimer*e.TTL, To: after(last.Answered, sessionTimer*e.TTL)}
+		reset := func(r Renewal) bool { return r.Sent > last.Answered && r.Answered < fired.From }
+		if !slices.ContainsFunc(e.Renewals, reset) {
+			all = append(all, fired)
+		}
+	}
+	return all
+}
+
+// lapsedJustBefore reports whether Consul's timer for a session may have fired within a TTL before the promise. Time
+// under faults does not count, because they can keep the proposal to end the session from being applied.
+func (l *Ledger) lapsedJustBefore(e Expiry) bool {
+	return slices.ContainsFunc(l.lapses(e), func(fired Window) bool {
+		return fired.From <= e.Promise.Answered &&
+			l.Uncovered(AnyFault, min(fired.To, e.Promise.Sent), e.Promise.Sent) <= e.TTL &&
+			e.Alive <= l.drained(AnyNode, after(fired.To, margin))
 	})
 }
 

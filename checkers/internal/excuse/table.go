@@ -477,11 +477,12 @@ var (
 	RetriedExpiry = rule(Rule{
 		Name: "retried-expiry", Effect: Attributed,
 		Checkers: []string{"lease"},
-		Event:    "a session runs out on the timer of a deposed Consul leader, and the same process leads again",
-		Anomaly:  "a session ends early (variant on-retry)",
-		Node:     "any",
-		Period:   "0, 10, 30, 70, 150 or 310 s after the handover, on the members' clocks",
-		Why:      "Consul retries the expiry without looking at renewals.",
+		Event: "a session runs out on the timer of a Consul leader that is deposed or tries to hand over, and the same " +
+			"process leads later",
+		Anomaly: "a session ends early (variant on-retry)",
+		Node:    "any",
+		Period:  "0, 10, 30, 70, 150 or 310 s after the handover or the attempt, on the members' clocks",
+		Why:     "Consul retries the expiry without looking at renewals.",
 	})
 	LateRenewal = rule(Rule{
 		Name: "late-renewal", Effect: Attributed,
@@ -537,6 +538,15 @@ var (
 		Period:   "until its next snapshot",
 		Why:      "etcd 3.7 starts from the last snapshot in its WAL, and not from the newest.",
 	})
+	OutdatedSnapshot = rule(Rule{
+		Name: "outdated-snapshot", Effect: Attributed, windows: outdatedSnapshots,
+		Checkers: []string{"state"},
+		Event:    "a node installs a snapshot that ends before an entry that it has acknowledged or committed",
+		Anomaly:  "a part of its state differs (variant PART-after-outdated-snapshot)",
+		Node:     "that node",
+		Period:   "until the process ends",
+		Why:      "hashicorp/raft takes the snapshot's members, and does not read the later ones in its log again.",
+	})
 	RemovedMember = rule(Rule{
 		Name: "removed-member", Effect: Attributed, windows: removals,
 		Checkers: []string{"log"},
@@ -561,7 +571,7 @@ var (
 		Event:    "a process asks for votes, and the term before has a leader",
 		Anomaly:  "it accepts a message of that term (variant new-candidate)",
 		Node:     "that node",
-		Period:   "0.1 s",
+		Period:   "0.1 s, or any time later if it logged within 0.1 s that it follows again",
 		Why:      "hashicorp/raft stores a heartbeat's term if the node is a candidate, without comparing it again.",
 	})
 )

@@ -17,4 +17,8 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
 		Narrow: true, Signatures: []string{"wire/forgotten-term/skipped-term", "wire/forgotten-term/new-candidate"},
 	},
+	{
+		Ref: "consul/outdated-snapshot", About: "a snapshot that is behind a server's log sets its members back",
+		Narrow: true, Signatures: []string{"state/diverged-state/members-after-outdated-snapshot"},
+	},
 }
