@@ -34,7 +34,7 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 		e.Alive = max(e.Alive, l.last.Call.At)
 	}
 	switch excuses.Explain(e) {
-	case excuse.DeposedRevoke, excuse.DeposedRenewal:
+	case excuse.DeposedRevoke, excuse.DeposedRenewal, excuse.LatePromotion:
 		f.why += "; leadership had just changed, and a deposed leader can still renew or end leases"
 		f.variant += "-in-handover"
 	case excuse.RetriedExpiry:

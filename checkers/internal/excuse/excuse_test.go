@@ -96,6 +96,8 @@ func sentSnapshot(index uint64, at time.Duration) event {
 	}
 }
 
+func held(from, to time.Duration) event { return faultAt(from, to, history.Impact{Frozen: n1}) }
+
 func followsAgain(at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldFollower}) }
 }
@@ -374,6 +376,13 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed).Explain(expiry(learned-8*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(learned-8*s+1, 16*s, 8*s, 15*s))),
 			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
 			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
+		},
+		LatePromotion: {
+			explains(run(deposed, held(margin, 12*s)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(margin+1, 12*s)).Explain(expiry(20*s, 32*s, 30*s))),
+			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 12*s+1)).Explain(expiry(20*s, 32*s, 30*s))),
+			explains(run(deposed, held(0, 10*s-margin)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 10*s-margin-1)).Explain(expiry(20*s, 32*s, 30*s))),
+			explains(run(deposed, held(0, 12*s), exited(32*s-margin)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 12*s), exited(32*s-margin-1)).Explain(expiry(20*s, 32*s, 30*s))),
+			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 30*s))),
 		},
 		DeposedRenewal: {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, learned)), run(deposed).Explain(expiry(60*s, 70*s, learned+1))),

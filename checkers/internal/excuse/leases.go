@@ -57,6 +57,9 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 			return DeposedRevoke
 		}
 	}
+	if !sessions && l.promotedLate(e) {
+		return LatePromotion
+	}
 	if sessions && l.retriedAfterTransfer(e) {
 		return RetriedExpiry
 	}
@@ -67,6 +70,29 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 		return ExpiryDuringRenewal
 	}
 	return nil
+}
+
+// promotedLate reports whether a lease can have run out on the timers of a member that started them when it no longer
+// led. They run until the next election, and no renewal reaches them.
+func (l *Ledger) promotedLate(e Expiry) bool {
+	reigns := l.leaders()
+	for _, r := range reigns {
+		for _, f := range l.notes.Faults {
+			heldAtElection := f.Confirmed && slices.Contains(f.Took.Frozen, r.node) && (f.InForce-r.won).Abs() <= margin
+			if !heldAtElection || f.Healing < r.replaced-margin {
+				continue
+			}
+			stopped := r.ended
+			if i := slices.IndexFunc(reigns, func(next reign) bool { return next.won > after(f.Healed, margin) }); i >= 0 {
+				stopped = min(stopped, reigns[i].won)
+			}
+			running := Window{From: after(f.Healing, e.TTL), To: after(stopped, margin)}
+			if running.From <= running.To && running.overlaps(e.Alive, e.Gone) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // fellDueDuringRenewal reports whether the lease's time ran out while the broken promise was being made, and whether it

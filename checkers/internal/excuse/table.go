@@ -465,6 +465,15 @@ var (
 			"revocation, and at most 7 s after the handover; and the handover again, delayed by etcd's request timeout",
 		Why: "etcd's old leader asks the new one to revoke the lease. Further requests wait until lost ones time out.",
 	})
+	LatePromotion = rule(Rule{
+		Name: "late-promotion", Effect: Attributed,
+		Checkers: []string{"lease", "kv"},
+		Event:    "a goroutine of an etcd member is held from when it wins an election until it has a successor",
+		Anomaly:  "a lease ends early (variant in-handover)",
+		Node:     "any",
+		Period:   "from one TTL after the hold until the next election",
+		Why:      "The member starts a leader's timers when it goes on, and no renewal reaches them.",
+	})
 	DeposedRenewal = rule(Rule{
 		Name: "deposed-renewal", Effect: Attributed,
 		Checkers: []string{"lease", "kv"},
