@@ -21,4 +21,8 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Ref: "consul/outdated-snapshot", About: "a snapshot that is behind a server's log sets its members back",
 		Narrow: true, Signatures: []string{"state/diverged-state/members-after-outdated-snapshot"},
 	},
+	{
+		Ref: "consul/outdated-snapshot", About: "such a snapshot deletes a server's later entries, and it cannot start again",
+		Signatures: []string{"log/panic/panic-log-not-found"},
+	},
 }
