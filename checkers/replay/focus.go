@@ -7,10 +7,10 @@ import (
 	"sort"
 )
 
-// A beam often explains a whole history except for a few known bugs, but its findings are no proof. Replaying all worlds
-// to prove them takes far longer than the beam did, and the cost grows with the square of the history. So a focused
-// replay keeps all worlds only around those findings, and skips the rest (skip.go). What it finds is wrong whatever
-// happened at the skipped revisions.
+// A beam often explains a whole history except for a few known bugs, but its findings are no proof. Replaying all
+// worlds to prove them takes far longer than the beam did, and the cost grows with the square of the history. So a
+// focused replay keeps all worlds only around those findings, and skips the rest (skip.go). What it finds is wrong
+// whatever happened at the skipped revisions.
 
 // stretch is a range of revisions, both ends included.
 type stretch struct{ from, to int64 }

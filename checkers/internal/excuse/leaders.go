@@ -236,11 +236,12 @@ func changedVoters(l *Ledger) (all []Window) {
 }
 
 // CandidacyRaced decides [RacingCandidacy], with the arguments of [Ledger.HeartbeatRaced]. The heartbeat was accepted
-// before the new term was stored, so the node is back in the old one at once. Its next recorded answer can be later, for
-// example if it needs a snapshot first.
+// before the new term was stored, so the node is back in the old one at once. Its next recorded answer can be later,
+// for example if it needs a snapshot first.
 func (l *Ledger) CandidacyRaced(node string, high, low history.Message, led time.Duration) bool {
 	const soon = 100 * time.Millisecond
-	if high.Type != history.MessageRequestVote || low.Started != high.Started || low.Term+1 != high.Term || led > high.Sent {
+	candidate := high.Type == history.MessageRequestVote && low.Started == high.Started
+	if !candidate || low.Term+1 != high.Term || led > high.Sent {
 		return false
 	}
 	return low.Asked <= high.Sent+soon || slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
