@@ -87,7 +87,7 @@ func (d deployment) launch(t *testing.T, target string) (file string) {
 	t.Setenv("SECRET", deploymentSecret)
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("no_proxy", "*")
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "control"), fmt.Appendf(nil, control, cached(t, target), d.start), 0o700))
+	writeProgram(t, filepath.Join(dir, "control"), fmt.Appendf(nil, control, cached(t, target), d.start))
 	text := "cluster: other\nsecret_env: SECRET\n" + d.access + "nodes:\n"
 	for i := 1; i <= 3; i++ {
 		shell(t, "cd %s; ./control start n%d", dir, i)

@@ -97,7 +97,7 @@ func TestAsAPlainUser(t *testing.T) {
 	program := filepath.Join(dir, "sunder")
 	content, err := os.ReadFile(os.Args[0])
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(program, content, 0o755))
+	writeProgram(t, program, content)
 	for at := dir; at != os.TempDir() && at != "/"; at = filepath.Dir(at) {
 		require.NoError(t, os.Chmod(at, 0o755))
 	}

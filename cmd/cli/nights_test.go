@@ -118,7 +118,7 @@ func TestTenRecordedNights(t *testing.T) {
 
 func TestNightlyScriptRemovesOnlyItsOldNights(t *testing.T) {
 	bin := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "sunder"), []byte("#!/bin/sh\necho \"$@\"; exit 2"), 0o755))
+	writeProgram(t, filepath.Join(bin, "sunder"), []byte("#!/bin/sh\necho \"$@\"; exit 2"))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
 	dir := filepath.Join(t.TempDir(), "my results")

@@ -76,7 +76,7 @@ func (r *hostedRunner) path(elem ...string) string {
 }
 
 func (r *hostedRunner) program(name, script string) {
-	require.NoError(r.t, os.WriteFile(r.path("bin", name), []byte("#!/bin/sh\n"+script+"\n"), 0o755))
+	writeProgram(r.t, r.path("bin", name), []byte("#!/bin/sh\n"+script+"\n"))
 }
 
 var workflowExpression = regexp.MustCompile(`\$\{\{ (.*?) \}\}`)
