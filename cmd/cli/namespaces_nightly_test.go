@@ -53,6 +53,24 @@ func TestFaultsInNamespaces(t *testing.T) {
 	}
 }
 
+// After a partition of this length, TCP does not retransmit for about 20 s.
+func TestRecoveryAfterALongPartition(t *testing.T) {
+	needNamespaces(t)
+	needTools(t, "python3")
+	t.Parallel()
+	long := timetable{hold: 37 * time.Second, tail: fastElections.tail}
+	for name, target := range map[string]string{
+		"raft":      "raft",
+		"paxos":     "paxos",
+		"maelstrom": root + "/docs/examples/maelstrom/register.yaml --mix read=50,write=50",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			live(t, child.Valid, long.run(t, "--fleet netns --recover-timeout 10s --target "+target, "isolate n3")...)
+		})
+	}
+}
+
 func TestTheDefaultRunOfEtcd(t *testing.T) {
 	needNamespaces(t, "etcd")
 	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--target", "etcd", "--seed", "1")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/targets/internal/peerconn"
 )
 
 // An envelope is one line on a connection between members. Messages flow only from the member that dialled.
@@ -102,8 +103,7 @@ const (
 
 // dial connects to a member and waits for its greeting.
 func (o *outbox) dial(addr string) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: dialTimeout}
-	conn, err := dialer.DialContext(o.ctx, "tcp", addr)
+	conn, err := peerconn.Dial(o.ctx, addr, dialTimeout)
 	if err != nil {
 		return nil, err
 	}

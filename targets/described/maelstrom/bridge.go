@@ -32,6 +32,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/described/internal/services"
+	"github.com/sunder-dev/sunder/targets/internal/peerconn"
 )
 
 // Config configures a bridge.
@@ -267,8 +268,7 @@ func (b *bridge) carry(ctx context.Context, addr string, queue *queue) error {
 			queue.took(text)
 		}
 		if conn == nil && time.Now().After(retry) {
-			dialer := net.Dialer{Timeout: time.Second}
-			fresh, err := dialer.DialContext(ctx, "tcp", addr)
+			fresh, err := peerconn.Dial(ctx, addr, time.Second)
 			retry = time.Now().Add(patience)
 			if err != nil {
 				continue

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/targets/internal/peerconn"
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
@@ -99,9 +100,8 @@ func (t *transport) send(to core.ID, kind byte, content []byte) {
 }
 
 func (t *transport) dialLoop(ctx context.Context, p *peer) {
-	dialer := net.Dialer{Timeout: dialTimeout}
 	for ctx.Err() == nil {
-		if conn, err := dialer.DialContext(ctx, "tcp", p.addr); err == nil {
+		if conn, err := peerconn.Dial(ctx, p.addr, dialTimeout); err == nil {
 			p.drain() // these frames were meant for the previous connection
 			err := t.transmit(ctx, p, conn)
 			conn.Close()
