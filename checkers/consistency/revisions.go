@@ -27,20 +27,17 @@ type revisions struct {
 func (c revisions) Check(ctx context.Context, h *history.History) checking.Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
-	r, err := c.stores.take(ctx, h, c.Memory)
+	r, err := c.stores.take(ctx, h, c.Options)
 	if err != nil {
 		return checking.Result{Verdict: checking.Unknown, Why: err.Error()}
 	}
 	var found []checking.Violation
 	for _, f := range r.Findings {
-		anomaly, about := checking.WrongAnswer, "which no order of changes explains"
-		if f.Stale {
-			anomaly = checking.StaleRead
-		}
+		about := "which no order of changes explains"
 		if f.Mild {
 			about = "whose answer is wrong"
 		}
-		result := contradictionResult(h, anomaly, f, r.Counts.Calls, about)
+		result := contradictionResult(h, anomalyOf(f), f, r.Counts.Calls, about)
 		if !f.Mild {
 			result = checkutil.WithCaveat(h, result)
 		}
@@ -55,6 +52,13 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 		}
 	}
 	return checking.Combine(replayCoverage(r), found...)
+}
+
+func anomalyOf(f *replay.Finding) string {
+	if f.Stale {
+		return checking.StaleRead
+	}
+	return checking.WrongAnswer
 }
 
 // replayCoverage returns the result of a replay without contradictions.
@@ -100,7 +104,7 @@ type watches struct {
 func (c watches) Check(ctx context.Context, h *history.History) checking.Result {
 	ctx, cancel := context.WithTimeout(ctx, c.Time)
 	defer cancel()
-	r, err := c.stores.take(ctx, h, c.Memory)
+	r, err := c.stores.take(ctx, h, c.Options)
 	if err != nil {
 		return checking.Result{Verdict: checking.Unknown, Why: err.Error()}
 	}
@@ -183,7 +187,7 @@ type replayCache struct {
 }
 
 // take returns the replay of a history. It caches the replay for one more call.
-func (s *replayCache) take(ctx context.Context, h *history.History, memory uint64) (*replay.Replay, error) {
+func (s *replayCache) take(ctx context.Context, h *history.History, o checking.Options) (*replay.Replay, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left, same := s.replay, s.of == h && s.events == h.Len()
@@ -192,14 +196,16 @@ func (s *replayCache) take(ctx context.Context, h *history.History, memory uint6
 		return left, nil
 	}
 	// A replay holds each call and each change, decoded. Its searches have fixed bounds.
-	b := budget.New(ctx, memory)
+	b := budget.New(ctx, o.Memory)
 	for c := range checkutil.Budgeted(b, 2*checkutil.CallBytes, h.Calls()) {
 		b.Reserve(3 * (len(c.Asked().Text()) + len(c.Answer().Text())))
 	}
 	if err := b.Err(); err != nil {
 		return nil, err
 	}
-	made, err := replay.Check(ctx, h)
+	made, err := replay.Check(ctx, h, func(f *replay.Finding) bool {
+		return o.Tolerates(h, "kv", checking.Finding{Anomaly: checking.Anomaly{Name: anomalyOf(f)}, Variant: f.Variant})
+	})
 	if err == nil && ctx.Err() == nil {
 		s.replay, s.of, s.events = made, h, h.Len()
 	}

@@ -77,7 +77,7 @@ func TestReplayCacheIsPerHistory(t *testing.T) {
 	put := checktest.Call{F: "put", Input: `{"put":{"key":"a","value":"1"}}`, Output: `{}`, Start: 0, End: 1, Kind: checktest.OK, Revision: 2}
 	s := &replayCache{}
 	take := func(h *history.History) *replay.Replay {
-		r, err := s.take(t.Context(), h, 0)
+		r, err := s.take(t.Context(), h, checking.Options{})
 		require.NoError(t, err)
 		return r
 	}

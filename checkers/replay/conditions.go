@@ -19,6 +19,8 @@ type conditions struct {
 	othersMade map[int64]bool // some of those revisions
 	// mayHaveCustomLimits says that the store may not have the default limits on the size of requests.
 	mayHaveCustomLimits bool
+	// tolerated reports whether a finding leaves the verdict valid. It may be nil.
+	tolerated func(*Finding) bool
 }
 
 type autoCompaction int

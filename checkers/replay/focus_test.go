@@ -76,7 +76,16 @@ func TestAFindingOfOneWorldIsNotProved(t *testing.T) {
 		read,
 	})
 
-	beam := attempt(t.Context(), in, conditions{}, beams[0])
-	require.NotNil(t, beam.KeysOnly)
-	require.False(t, beam.provedLocally(t.Context(), in, &Replay{}))
+	for _, tolerated := range []bool{false, true} {
+		run := conditions{tolerated: func(f *Finding) bool { return tolerated && f.Variant == keysOnlyWithoutLease }}
+		beam := attempt(t.Context(), in, run, beams[0])
+		require.NotNil(t, beam.KeysOnly)
+
+		require.Equal(t, tolerated, beam.provedLocally(t.Context(), in, &Replay{}))
+		if tolerated { // the beam decides, and does not claim that the bug occurred
+			require.Empty(t, beam.Findings)
+			require.Nil(t, beam.KeysOnly)
+			require.Equal(t, map[string]int{"known-bug": 1}, beam.Excused)
+		}
+	}
 }

@@ -113,23 +113,25 @@ const (
 // firstRevision is the revision of an empty store.
 const firstRevision = 1
 
-// Of is like [Check], but also lists the calls and the changes. That doubles the memory.
+// Of is like [Check] without tolerated findings, but also lists the calls and the changes. That doubles the memory.
 func Of(ctx context.Context, h *history.History) (*Replay, error) {
-	r, err := Check(ctx, h)
+	r, err := Check(ctx, h, nil)
 	if err != nil {
 		return nil, err
 	}
 	return r.expanded(), nil
 }
 
-// Check replays a history. It returns an error if the history is malformed.
-func Check(ctx context.Context, h *history.History) (*Replay, error) {
+// Check replays a history. It returns an error if the history is malformed. tolerated, which may be nil, reports
+// whether a finding leaves the verdict valid. Such a finding need not be proved or ruled out.
+func Check(ctx context.Context, h *history.History, tolerated func(*Finding) bool) (*Replay, error) {
 	calls, err := callsOf(h)
 	if err != nil {
 		return nil, err
 	}
 	run := conditionsOf(h.Notes())
 	run.excuses, run.othersMade = excuse.For(h), foreignRevisions(h)
+	run.tolerated = tolerated
 	return decide(ctx, &index{own: calls}, run), nil
 }
 
@@ -202,13 +204,18 @@ func attempt(ctx context.Context, in *index, run conditions, s strategy, focus .
 		r.changes, r.Doubts = best.changes(), best.used.count()
 		r.Counts.Changes = len(r.changes)
 	}
-	found = found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...)
+	r.setFindings(found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...))
+	return r
+}
+
+// setFindings sets Findings, Found and KeysOnly.
+func (r *Replay) setFindings(found findings) {
 	serious := slices.DeleteFunc(slices.Clone(found), func(f *Finding) bool { return f.Mild })
+	r.Found = nil
 	if len(serious) > 0 {
 		r.Found = serious[0]
 	}
 	r.Findings, r.KeysOnly = serious.with(found...), found.of(keysOnlyWithoutLease)
-	return r
 }
 
 // implausibleRevision looks for a revision far beyond the number of calls, each of which makes at most one. That
