@@ -24,6 +24,9 @@ func (upgrade) Check(_ context.Context, h *history.History) checking.Result {
 	case u == nil:
 		return checking.Unknownf("the run ended before the members' versions were read: let it finish").
 			Because(checking.CutShort)
+	case len(u.Left) > 0 && notes.Shortened() != "":
+		return checking.Unknownf("%s never got %s, because %s: use a lower --rate, or more memory",
+			prose.Quote(strings.Join(u.Left, ", ")), prose.Quote(u.To), notes.Shortened()).Because(checking.TestedTooLittle)
 	case len(u.Left) > 0:
 		return checking.Unknownf(
 			"%s never got %s: the upgrade was refused or kept waiting; look at its faults, or use fewer others",

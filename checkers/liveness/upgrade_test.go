@@ -30,3 +30,15 @@ func TestUpgrade(t *testing.T) {
 		require.Contains(t, r.Why, c.why)
 	}
 }
+
+func TestUpgradeThatTheMemoryLimitEnded(t *testing.T) {
+	run := passingRun()
+	run.machine.MemoryLimit = 64 << 20
+	h := run.history(t)
+	checktest.AddNote(t, h, 60_000, history.Controller, history.FUpgrade, "",
+		history.Upgrade{To: "v2", Left: []string{"n3"}})
+
+	r := checktest.Check(t, "upgrade", h)
+	require.Equal(t, checking.Unknown, r.Verdict, r.Why)
+	require.Contains(t, r.Why, "n3 never got v2, because the load ended early")
+}
