@@ -49,11 +49,13 @@ runs:
     nemesis: partition:isolate@leader=7s/3s
     flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 10m}
     expect: invalid
+  # The first power failure loses writes. If it also damages the stream, nothing can be read, and only the end of the run
+  # shows the violation. A long limit would be used up.
   - target: nats
     fleet: netns
     nemesis: power@all=300ms/12s
-    flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 10m}
-    expect: invalid # by linear, or by recovery if the stream's remaining data is inconsistent
+    flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 60s}
+    expect: invalid
   # Only the final reads can show this loss, so the run has time for five partitions, each of which should cause one.
   - target: example:patroni
     fleet: auto
