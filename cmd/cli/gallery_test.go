@@ -2,6 +2,7 @@ package cli
 
 import (
 	"flag"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -15,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-var takePictures = flag.Bool("gallery", false, "run the suite gallery, and retake the pictures in docs/gallery")
+var takePictures = flag.Bool("gallery", false, "retake the pictures of the gallery and of the morning's page")
 
 // galleryEntry matches an entry of the gallery in docs/start/reports.md: the violation's class and its picture.
 var galleryEntry = regexp.MustCompile(`(?m)^- \[([^]]+)\]\(\.\./(gallery/[^)]+)\)`)
@@ -54,7 +55,12 @@ func takePicture(t *testing.T, class string, c suite.Cell, picture string) {
 			found[more] = string(summary.Story.Class)
 		}
 	}
+	screenshot(t, report, picture, 720)
+}
+
+// screenshot saves the top of a page, which has an absolute path, as a picture with this height in pixels.
+func screenshot(t *testing.T, page, picture string, height int) {
 	out, err := exec.CommandContext(t.Context(), "chromium", "--headless=new", "--no-sandbox", "--hide-scrollbars",
-		"--window-size=1100,720", "--screenshot="+picture, "file://"+report).CombinedOutput()
+		fmt.Sprintf("--window-size=1100,%d", height), "--screenshot="+picture, "file://"+page).CombinedOutput()
 	require.NoError(t, err, string(out))
 }

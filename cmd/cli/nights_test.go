@@ -30,6 +30,8 @@ type playedNight struct {
 	engineDown, killed bool
 	// ticket says that the job passes despite the second bug.
 	ticket bool
+	// inREADME says that the README has a picture of this morning.
+	inREADME bool
 
 	code          int // of a killed night, that of its merge
 	first, second reports.FindingState
@@ -47,7 +49,7 @@ var tenNights = []playedNight{
 	{about: "the engine is down", engineDown: true, code: child.Error, first: reports.StateOngoing, clean: 1},
 	{about: "the job is killed", cases: "ok ok", killed: true, code: child.Unknown, first: reports.StateOngoing, clean: 1},
 	{
-		about: "a second bug appears", cases: "dirty phantom", repeats: "phantom phantom phantom",
+		about: "a second bug appears", cases: "dirty phantom", repeats: "phantom phantom phantom", inREADME: true,
 		code: child.Invalid, first: reports.StateOngoing, second: reports.StateNew,
 	},
 	{
@@ -113,6 +115,9 @@ func TestTenRecordedNights(t *testing.T) {
 		require.Equal(t, n.code, code, "%s%s", stdout, stderr)
 		require.Equal(t, i == 0, strings.Contains(stderr, "has no memory of earlier nights"), stderr)
 		n.requireMorning(t, out, memory)
+		if n.inREADME && *takePictures {
+			screenshot(t, filepath.Join(memory, reports.IndexFile), filepath.Join(root, "docs", "morning.png"), 670)
+		}
 	}
 }
 
