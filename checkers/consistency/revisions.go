@@ -184,14 +184,20 @@ type replayCache struct {
 	of     *history.History
 	events int // the history's length at the time
 	replay *replay.Replay
+	// unproved are the findings that the replay did not prove because they were tolerated.
+	unproved []*replay.Finding
 }
 
 // take returns the replay of a history. It caches the replay for one more call.
 func (s *replayCache) take(ctx context.Context, h *history.History, o checking.Options) (*replay.Replay, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	left, same := s.replay, s.of == h && s.events == h.Len()
-	s.replay, s.of = nil, nil
+	counts := func(f *replay.Finding) bool {
+		return !o.Tolerates(h, "kv", checking.Finding{Anomaly: checking.Anomaly{Name: anomalyOf(f)}, Variant: f.Variant})
+	}
+	left := s.replay
+	same := s.of == h && s.events == h.Len() && !slices.ContainsFunc(s.unproved, counts)
+	s.replay, s.of, s.unproved = nil, nil, nil
 	if left != nil && same {
 		return left, nil
 	}
@@ -204,7 +210,11 @@ func (s *replayCache) take(ctx context.Context, h *history.History, o checking.O
 		return nil, err
 	}
 	made, err := replay.Check(ctx, h, func(f *replay.Finding) bool {
-		return o.Tolerates(h, "kv", checking.Finding{Anomaly: checking.Anomaly{Name: anomalyOf(f)}, Variant: f.Variant})
+		if counts(f) {
+			return false
+		}
+		s.unproved = append(s.unproved, f)
+		return true
 	})
 	if err == nil && ctx.Err() == nil {
 		s.replay, s.of, s.events = made, h, h.Len()

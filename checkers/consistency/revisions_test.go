@@ -72,6 +72,26 @@ func TestSilentWatchOnAStarvedMachine(t *testing.T) {
 	}
 }
 
+func TestReplayCacheNeedsTheSameTolerance(t *testing.T) {
+	put := checktest.Call{F: "put", Input: `{"put":{"key":"a","value":"1"}}`, Output: `{}`, End: 1, Kind: checktest.OK, Revision: 2}
+	h := checktest.HistoryOf(t, put)
+	accepting := checking.Options{Accepted: []history.KnownBug{
+		{Signatures: []string{"kv/wrong-answer/early-expiry-of-reused-id"}, Tolerated: true},
+	}}
+	for _, c := range []struct {
+		options checking.Options
+		reused  bool
+	}{{accepting, true}, {checking.Options{}, false}} {
+		cached := &replay.Replay{}
+		s := &replayCache{
+			of: h, events: h.Len(), replay: cached, unproved: []*replay.Finding{{Variant: "early-expiry-of-reused-id"}},
+		}
+		r, err := s.take(t.Context(), h, c.options)
+		require.NoError(t, err)
+		require.Equal(t, c.reused, r == cached)
+	}
+}
+
 // A cached replay is not reused for another history, or for the same one after it has grown.
 func TestReplayCacheIsPerHistory(t *testing.T) {
 	put := checktest.Call{F: "put", Input: `{"put":{"key":"a","value":"1"}}`, Output: `{}`, Start: 0, End: 1, Kind: checktest.OK, Revision: 2}

@@ -3,11 +3,8 @@ package replay
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sort"
-
-	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 )
 
 // A beam often explains a whole history except for a few known bugs, but its findings are no proof. Replaying all
@@ -19,7 +16,8 @@ import (
 type stretch struct{ from, to int64 }
 
 // provedLocally reports whether a focused replay proves those findings of a beam that the quick replay has not, so that
-// the beam completes them. If it reports true, it has excused the findings that remain unproved but are tolerated.
+// the beam completes them. A tolerated finding needs no proof, because the verdict is valid whether or not another
+// world avoids it. If the beam decides with such a finding, the finding says that it is not proved.
 func (r *Replay) provedLocally(ctx context.Context, in *index, quick *Replay) bool {
 	focus := in.stretchesOf(findings(r.Findings).without(quick.Findings))
 	if !r.finished() || len(focus) == 0 {
@@ -28,29 +26,17 @@ func (r *Replay) provedLocally(ctx context.Context, in *index, quick *Replay) bo
 	focused := attempt(ctx, in, r.conditions, strategy{}, focus...)
 	proved := *quick
 	proved.Findings = findings(quick.Findings).with(focused.Findings...)
-	beam := r.excusing(findings(r.Findings).without(proved.Findings))
-	if findings(focused.Findings).stopped() || !beam.completes(&proved) {
-		return false
-	}
-	*r = *beam
-	return true
-}
-
-// excusing returns a beam that counts some of its findings as excused instead of listing them, if they are tolerated.
-// Its world is legal apart from these findings, so the verdict is the same whether or not another world avoids them.
-func (r *Replay) excusing(unproved findings) *Replay {
-	excused := slices.DeleteFunc(slices.Clone(unproved), func(f *Finding) bool {
+	tolerated := slices.DeleteFunc(findings(r.Findings).without(proved.Findings), func(f *Finding) bool {
 		return r.conditions.tolerated == nil || !r.conditions.tolerated(f)
 	})
-	if len(excused) == 0 {
-		return r
+	proved.Findings = findings(proved.Findings).with(tolerated...)
+	if findings(focused.Findings).stopped() || !r.completes(&proved) {
+		return false
 	}
-	beam := *r
-	beam.setFindings(findings(r.Findings).without(excused))
-	beam.Excused = map[string]int{}
-	maps.Copy(beam.Excused, r.Excused)
-	beam.Excused[excuse.KnownBug.Name] += len(excused)
-	return &beam
+	for _, f := range tolerated {
+		f.Why += "; this is not proved, because other indeterminate changes may explain it"
+	}
+	return true
 }
 
 // stretchesOf returns the revisions that the calls of some findings can have read or made, sorted by their beginning.

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -65,7 +66,8 @@ func TestAFocusedReplayProvesOnlyWhatAllWorldsShow(t *testing.T) {
 	require.Greater(t, proved, cases*9/10, "the others need a replay of the whole history")
 }
 
-// The beam takes the newer of two indeterminate puts, which has a lease, and so blames the read for omitting it.
+// The beam takes the newer of two indeterminate puts, which has a lease, and so blames the read for omitting it. It
+// decides only if that finding is tolerated.
 func TestAFindingOfOneWorldIsNotProved(t *testing.T) {
 	read := readUntil(100, "a", 2, mvcc.KV{Key: "a", Create: 2, Mod: 2, Version: 1})
 	read.Op.Range.KeysOnly = true
@@ -82,10 +84,7 @@ func TestAFindingOfOneWorldIsNotProved(t *testing.T) {
 		require.NotNil(t, beam.KeysOnly)
 
 		require.Equal(t, tolerated, beam.provedLocally(t.Context(), in, &Replay{}))
-		if tolerated { // the beam decides, and does not claim that the bug occurred
-			require.Empty(t, beam.Findings)
-			require.Nil(t, beam.KeysOnly)
-			require.Equal(t, map[string]int{"known-bug": 1}, beam.Excused)
-		}
+		require.Equal(t, []*Finding{beam.KeysOnly}, beam.Findings)
+		require.Equal(t, tolerated, strings.Contains(beam.KeysOnly.Why, "not proved"))
 	}
 }

@@ -123,7 +123,7 @@ func Of(ctx context.Context, h *history.History) (*Replay, error) {
 }
 
 // Check replays a history. It returns an error if the history is malformed. tolerated, which may be nil, reports
-// whether a finding leaves the verdict valid. Such a finding need not be proved or ruled out.
+// whether a finding leaves the verdict valid. Such a finding may be listed without proof, and then says so.
 func Check(ctx context.Context, h *history.History, tolerated func(*Finding) bool) (*Replay, error) {
 	calls, err := callsOf(h)
 	if err != nil {
@@ -204,18 +204,13 @@ func attempt(ctx context.Context, in *index, run conditions, s strategy, focus .
 		r.changes, r.Doubts = best.changes(), best.used.count()
 		r.Counts.Changes = len(r.changes)
 	}
-	r.setFindings(found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...))
-	return r
-}
-
-// setFindings sets Findings, Found and KeysOnly.
-func (r *Replay) setFindings(found findings) {
+	found = found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...)
 	serious := slices.DeleteFunc(slices.Clone(found), func(f *Finding) bool { return f.Mild })
-	r.Found = nil
 	if len(serious) > 0 {
 		r.Found = serious[0]
 	}
 	r.Findings, r.KeysOnly = serious.with(found...), found.of(keysOnlyWithoutLease)
+	return r
 }
 
 // implausibleRevision looks for a revision far beyond the number of calls, each of which makes at most one. That
