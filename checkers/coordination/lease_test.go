@@ -492,3 +492,30 @@ func TestAnEarlyExpiryDoesNotHideThatTheKeyCameBack(t *testing.T) {
 	require.Equal(t, "early-expiry", r.Findings[0].Variant)
 	require.Equal(t, checktest.Millis(9010), r.Findings[1].At)
 }
+
+// A leader is held until it has a successor. That explains an early expiry only a whole TTL after the grant.
+func TestAnExpiryAfterALatePromotion(t *testing.T) {
+	const answer = `{"lease":1,"ttl_ms":2000}`
+	for granted, want := range map[int]string{
+		60_000: "lease/broken-lease/early-expiry-in-handover",
+		61_000: "lease/broken-lease/early-expiry",
+	} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
+		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
+		checktest.AddNote(t, h, 0, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
+		hold := checktest.FaultEvents(1, 0, 3*time.Second, history.Impact{Frozen: []string{"n1"}})
+		successor := checktest.NoteEvent(2*time.Second, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
+		for _, e := range slices.Insert(hold, 2, successor) {
+			require.NoError(t, h.Append(e))
+		}
+		calls := checktest.HistoryOf(t,
+			checktest.Call{F: "grant", Key: "k", Input: "1", Output: answer, Start: granted, End: granted + 1, Kind: checktest.OK},
+			checktest.Call{F: "keepalive", Key: "k", Input: "1", Output: answer, Start: 61_500, End: 61_501, Kind: checktest.OK},
+			checktest.Read("k", "null", 62_100, 62_101))
+		for i := range calls.Len() {
+			require.NoError(t, h.Append(calls.Event(i)))
+		}
+		require.Equal(t, []string{want}, checktest.Signatures(checktest.Check(t, "lease", h).Findings), "granted at %d", granted)
+	}
+}

@@ -34,8 +34,11 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 		e.Alive = max(e.Alive, l.last.Call.At)
 	}
 	switch excuses.Explain(e) {
-	case excuse.DeposedRevoke, excuse.DeposedRenewal, excuse.LatePromotion:
+	case excuse.DeposedRevoke, excuse.DeposedRenewal:
 		f.why += "; leadership had just changed, and a deposed leader can still renew or end leases"
+		f.variant += "-in-handover"
+	case excuse.LatePromotion:
+		f.why += "; a leader had been held until it was deposed, and may have started its timers only then"
 		f.variant += "-in-handover"
 	case excuse.RetriedExpiry:
 		f.why += "; the leader had been deposed or had tried to hand over, and now retries the expiries that failed then"

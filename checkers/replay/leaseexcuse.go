@@ -46,6 +46,9 @@ func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *call
 	case rule == excuse.ExpiryDuringRenewal:
 		f.Variant = earlyDuringRenewal
 		f.Why += "; the lease fell due while the keep-alive was in flight"
+	case rule == excuse.LatePromotion:
+		f.Variant = earlyInHandover
+		f.Why += "; a leader had been held until it was deposed, and may have started its timers only then"
 	case rule != nil:
 		f.Variant = earlyInHandover
 		f.Why += "; leadership had just changed, and a deposed leader can still renew or end leases"

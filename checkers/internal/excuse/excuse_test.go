@@ -86,6 +86,12 @@ func acked(index uint64, at time.Duration) event {
 	}
 }
 
+func answered(term uint64, at time.Duration) event {
+	return func(l *Ledger) {
+		said(&l.notes.Messages, "n1", at, history.Message{Type: history.MessageAck, Term: term, Asked: at, Sent: at})
+	}
+}
+
 func committed(index uint64, at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Statuses, "n1", at, history.Status{Commit: index}) }
 }
@@ -378,11 +384,12 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
 		},
 		LatePromotion: {
-			explains(run(deposed, held(margin, 12*s)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(margin+1, 12*s)).Explain(expiry(20*s, 32*s, 30*s))),
-			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 12*s+1)).Explain(expiry(20*s, 32*s, 30*s))),
-			explains(run(deposed, held(0, 10*s-margin)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 10*s-margin-1)).Explain(expiry(20*s, 32*s, 30*s))),
-			explains(run(deposed, held(0, 12*s), exited(32*s-margin)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 12*s), exited(32*s-margin-1)).Explain(expiry(20*s, 32*s, 30*s))),
-			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 30*s))),
+			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s, 99*s)), run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s+1, 99*s))),
+			explains(run(deposed, held(margin, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(margin+1, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s+1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 10*s-margin)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 10*s-margin-1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 12*s), exited(32*s-margin)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), exited(32*s-margin-1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
 		},
 		DeposedRenewal: {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, learned)), run(deposed).Explain(expiry(60*s, 70*s, learned+1))),
@@ -390,6 +397,8 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
 		},
 		RetriedExpiry: {
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 8*s+s/5)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s), exited(18*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), exited(18*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
 			explains(run(consul, handsOver(7*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(7*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
 			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s-1, 4*s, 17*s))),
 			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 7*s, 17*s))),
@@ -433,12 +442,16 @@ func TestBoundaries(t *testing.T) {
 			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
 		},
 		OutdatedSnapshot: {
+			ends(5*s+margin, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), sentSnapshot(20, 4*s), snapshot(5*s)),
+			needs(nothing, sentSnapshot(20, 4*s), acked(9, s), sentSnapshot(8, 2*s), snapshot(5*s)),
 			begins(2*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s)), ends(4*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), exited(4*s)),
 			needs(acked(9, s), acked(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(acked(9, 2*s), acked(9, 2*s+1), sentSnapshot(8, 2*s), snapshot(3*s)),
 			needs(committed(9, s), committed(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(snapshot(3*s), snapshot(s), acked(9, s), sentSnapshot(8, 2*s)),
 			needs(nothing, exited(2*s), acked(9, s), committed(9, s), sentSnapshot(8, 5*s), snapshot(6*s)),
 		},
 		RacingCandidacy: {
+			decides(run(followsAgain(5*s), answered(3, 5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s), answered(3, 5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
+			decides(run(followsAgain(5*s), answered(3, 6*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s), answered(3, 6*s-1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
 			decides(run(followsAgain(5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
 			decides(run(followsAgain(5*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s)).CandidacyRaced("n2", request, answer(2, 6*s), s)),
 			decides(run().CandidacyRaced("n1", request, answer(2, 5*s+s/10), s), run().CandidacyRaced("n1", request, answer(2, 5*s+s/10+1), s)),

@@ -237,16 +237,25 @@ func changedVoters(l *Ledger) (all []Window) {
 
 // CandidacyRaced decides [RacingCandidacy], with the arguments of [Ledger.HeartbeatRaced]. The heartbeat was accepted
 // before the new term was stored, so the node is back in the old one at once. Its next recorded answer can be later,
-// for example if it needs a snapshot first.
+// for example if it needs a snapshot first. An answer in the new term before that shows an ordinary lost election.
 func (l *Ledger) CandidacyRaced(node string, high, low history.Message, led time.Duration) bool {
 	const soon = 100 * time.Millisecond
 	candidate := high.Type == history.MessageRequestVote && low.Started == high.Started
 	if !candidate || low.Term+1 != high.Term || led > high.Sent {
 		return false
 	}
-	return low.Asked <= high.Sent+soon || slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
+	if low.Asked <= high.Sent+soon {
+		return true
+	}
+
+	followed := slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
 		return t.Node == node && t.What.What == history.ToldFollower && t.At >= high.Sent && t.At <= high.Sent+soon
 	})
+	keptTerm := func(m history.Said[history.Message]) bool {
+		between := m.What.Asked > high.Sent+soon && m.What.Sent < low.Asked
+		return between && m.Node == node && m.What.Term >= high.Term
+	}
+	return followed && !slices.ContainsFunc(l.notes.Messages, keptTerm)
 }
 
 // RestartedTimer applies [TimerRestart]: it reports whether elections left no stretch between two times that is longer
@@ -285,21 +294,38 @@ func olderSnapshots(l *Ledger) (all []Window) {
 	return all
 }
 
-// outdatedSnapshots returns the periods after a process has installed a snapshot that was behind its own log.
+// outdatedSnapshots returns the periods in which the last snapshot that a process has installed was behind its own log.
 func outdatedSnapshots(l *Ledger) (all []Window) {
-	for _, m := range l.notes.Messages {
-		node, sent := m.What.To, m.What.Sent
-		if m.What.Type != history.MessageSnapshot || l.reachedBy(node, sent) <= m.What.Index {
+	open := map[string]int{} // by node: an index of all
+	for _, t := range l.notes.Told {
+		if t.What.What != history.ToldInstalledSnapshot {
 			continue
 		}
-		ended := l.ended(node, sent)
-		if slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
-			return t.Node == node && t.What.What == history.ToldInstalledSnapshot && t.At >= sent && t.At <= ended
-		}) {
-			all = append(all, Window{Node: node, From: sent, To: ended})
+		if i, ok := open[t.Node]; ok {
+			all[i].To = min(all[i].To, after(t.At, margin))
+			delete(open, t.Node)
+		}
+
+		m, ok := l.lastSnapshotTo(t.Node, t.At)
+		if !ok || l.reachedBy(t.Node, m.Sent) <= m.Index {
+			continue
+		}
+		if ended := l.ended(t.Node, m.Sent); t.At <= ended {
+			open[t.Node] = len(all)
+			all = append(all, Window{Node: t.Node, From: m.Sent, To: ended})
 		}
 	}
 	return all
+}
+
+// lastSnapshotTo returns the last snapshot that was sent to a node by some time.
+func (l *Ledger) lastSnapshotTo(node string, at time.Duration) (history.Message, bool) {
+	for _, m := range slices.Backward(l.notes.Messages) {
+		if m.What.Type == history.MessageSnapshot && m.What.To == node && m.What.Sent <= at {
+			return m.What, true
+		}
+	}
+	return history.Message{}, false
 }
 
 // reachedBy returns the last index that the process of a node had acknowledged or committed by some time. It looks

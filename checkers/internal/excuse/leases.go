@@ -40,6 +40,15 @@ type Expiry struct {
 	Alive, Gone time.Duration
 }
 
+// granted returns the earliest time at which the lease can have existed.
+func (e Expiry) granted() time.Duration {
+	at := history.Never
+	for _, r := range e.Renewals {
+		at = min(at, r.Sent)
+	}
+	return at
+}
+
 // Explain returns the rule of a known bug whose precondition holds for an early expiry, or nil.
 func (l *Ledger) Explain(e Expiry) *Rule {
 	sessions := l.notes.Test.Has(history.SessionTimers)
@@ -86,7 +95,7 @@ func (l *Ledger) promotedLate(e Expiry) bool {
 			if i := slices.IndexFunc(reigns, func(next reign) bool { return next.won > after(f.Healed, margin) }); i >= 0 {
 				stopped = min(stopped, reigns[i].won)
 			}
-			running := Window{From: after(f.Healing, e.TTL), To: after(stopped, margin)}
+			running := Window{From: after(max(f.Healing, e.granted()), e.TTL), To: after(stopped, margin)}
 			if running.From <= running.To && running.overlaps(e.Alive, e.Gone) {
 				return true
 			}
@@ -189,14 +198,13 @@ func (l *Ledger) drained(node string, proposed time.Duration) time.Duration {
 // The leader starts the timer when it is elected or when the lease is granted, whichever is later. It starts it again
 // at each renewal that it answers. A renewal that overlaps a handover may have been answered by another node.
 func (l *Ledger) due(r reign, e Expiry) time.Duration {
-	granted, renewed := history.Never, r.won-margin
+	renewed := r.won - margin
 	for _, renewal := range e.Renewals {
-		granted = min(granted, renewal.Sent)
 		if renewal.Answered < r.replaced && l.reachedLeader(renewal) {
 			renewed = max(renewed, renewal.Sent)
 		}
 	}
-	return after(max(granted, renewed), e.TTL)
+	return after(max(e.granted(), renewed), e.TTL)
 }
 
 // retried reports whether the process of a deposed leader led again at a time at which the lease can have ended, and at
@@ -225,8 +233,9 @@ func (l *Ledger) retriedAfterTransfer(e Expiry) bool {
 		transfer := Window{From: f.Began, To: min(f.InForce, f.Healed)}
 		for _, fired := range l.lapses(e) {
 			failed := Window{From: max(fired.From, transfer.From), To: min(fired.To, transfer.To)}
-			sameLeader := func(r reign) bool { return r.won-margin <= failed.To }
-			if failed.From <= failed.To && l.retriedFrom(failed, retries, e, sameLeader) {
+			// A successor has nothing to retry, because its timers start when it wins.
+			ownsTimer := func(r reign) bool { return r.won-margin+sessionTimer*e.TTL <= failed.To }
+			if failed.From <= failed.To && l.retriedFrom(failed, retries, e, ownsTimer) {
 				return true
 			}
 		}
@@ -243,7 +252,7 @@ func (l *Ledger) retriedFrom(failed Window, delays []time.Duration, e Expiry, qu
 		attempt := Window{From: failed.From + delay, To: min(after(failed.To, delay), e.Gone)}
 		if attempt.From <= attempt.To && l.Uncovered(AnyFault, attempt.To, max(attempt.To, e.Alive)) <= margin &&
 			e.Alive <= l.drained(AnyNode, attempt.To) && slices.ContainsFunc(l.leaders(), func(r reign) bool {
-			return qualifies(r) && attempt.overlaps(r.won-margin, r.replaced)
+			return qualifies(r) && attempt.overlaps(r.won-margin, min(r.replaced, r.ended))
 		}) {
 			return true
 		}

@@ -471,7 +471,7 @@ var (
 		Event:    "a goroutine of an etcd member is held from when it wins an election until it has a successor",
 		Anomaly:  "a lease ends early (variant in-handover)",
 		Node:     "any",
-		Period:   "from one TTL after the hold until the next election",
+		Period:   "from one TTL after both the hold and the grant, until the next election",
 		Why:      "The member starts a leader's timers when it goes on, and no renewal reaches them.",
 	})
 	DeposedRenewal = rule(Rule{
@@ -553,7 +553,7 @@ var (
 		Event:    "a node installs a snapshot that ends before an entry that it has acknowledged or committed",
 		Anomaly:  "a part of its state differs (variant PART-after-outdated-snapshot)",
 		Node:     "that node",
-		Period:   "until the process ends",
+		Period:   "until its next snapshot from a leader, or until the process ends",
 		Why:      "hashicorp/raft takes the snapshot's members, and does not read the later ones in its log again.",
 	})
 	RemovedMember = rule(Rule{
@@ -580,7 +580,7 @@ var (
 		Event:    "a process asks for votes, and the term before has a leader",
 		Anomaly:  "it accepts a message of that term (variant new-candidate)",
 		Node:     "that node",
-		Period:   "0.1 s, or any time later if it logged within 0.1 s that it follows again",
+		Period:   "0.1 s; if it logged by then that it follows again, until it answers in the new term",
 		Why:      "hashicorp/raft stores a heartbeat's term if the node is a candidate, without comparing it again.",
 	})
 )
