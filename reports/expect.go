@@ -130,7 +130,7 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
 	case trouble != "":
 		return Broken, "", "the run ended early: " + trouble
-	case invalid && mismatch != "" && !s.CutShort:
+	case invalid && mismatch != "" && !s.CutShort && s.Shortened == "":
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
 	case s.Reason == checking.NodeExited:
 		return Unknown, s.Reason, s.Why
@@ -147,7 +147,7 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	case s.Verdict == checking.Unknown:
 		return Unknown, cmp.Or(s.Reason, checking.Undecided), s.Why
 	case mismatch != "" && s.Shortened != "":
-		return Unknown, checking.TestedTooLittle, "a violation was expected and none was found, but " + s.Shortened
+		return Unknown, checking.TestedTooLittle, "the expected violation was not found, but " + s.Shortened
 	case mismatch != "":
 		return Failed, "", "a violation was expected, and none was found"
 	}
@@ -166,6 +166,9 @@ func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
 
 	if s.Shortened != "" {
 		gaps = append(gaps, checking.Unknownf("the load was not complete").Because(checking.TestedTooLittle))
+	}
+	if signature := e.firstNamed(s.Unproved); signature != "" {
+		gaps = append(gaps, checking.Unknownf("the tolerated finding %s is likely, but not proved", signature))
 	}
 	recorded := len(s.Complete)+len(s.Partial) > 0
 	for signature := range strings.SplitSeq(signatures, ",") {
@@ -191,14 +194,21 @@ func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
 	return gaps
 }
 
-// match returns the first signature of a run that the expectation names, or "". For "lacks:", tolerated ones count.
+// match returns the first signature of a run that the expectation names, or "". For "lacks:", tolerated ones count if
+// they are proved.
 func (e Expectation) match(s Summary) string {
+	if !strings.HasPrefix(string(e), lacks+":") {
+		return e.firstNamed(s.Signatures)
+	}
+	unproved := func(signature string) bool { return slices.Contains(s.Unproved, signature) }
+	proved := slices.DeleteFunc(slices.Clone(s.Tolerated), unproved)
+	return e.firstNamed(slices.Concat(s.Signatures, proved))
+}
+
+// firstNamed returns the first of some signatures that the expectation names, or "".
+func (e Expectation) firstNamed(signatures []string) string {
 	kind, names, _ := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
-	signatures := s.Signatures
-	if kind == lacks {
-		signatures = slices.Concat(signatures, s.Tolerated)
-	}
 	for _, signature := range signatures {
 		isVariant := slices.ContainsFunc(wanted, func(w string) bool {
 			return strings.Contains(w, "/") && strings.HasPrefix(signature, w+"/") || w == path.Dir(signature)

@@ -140,6 +140,45 @@ func TestAShortenedRunProvesNoAbsence(t *testing.T) {
 	}
 }
 
+func TestAShortenedRunWithAnotherViolation(t *testing.T) {
+	s := Summary{
+		Verdict: checking.Invalid, Violated: []string{"wire"}, Signatures: []string{"wire/double-vote"},
+		Subjects: map[string]checking.Subject{"wire": checking.RaftRules}, Shortened: "the load ended early",
+	}
+	for expect, want := range map[Expectation]Status{
+		ExpectValid:               Failed,
+		"lacks:wire/double-vote":  Failed,
+		"finds:wire/double-vote":  Passed,
+		"finds:linear/stale-read": Unknown,
+		"invalid:linear":          Unknown,
+	} {
+		status, _, why := expect.Judge(s, "")
+		require.Equal(t, want, status, "%s: %s", expect, why)
+	}
+}
+
+func TestAnUnprovedFindingLeavesItsAbsenceUnknown(t *testing.T) {
+	const signature = "kv/wrong-answer/keys-only-without-lease"
+	proved := checking.Finding{Signature: signature}
+	unproved := checking.Finding{Signature: signature, Unproved: true}
+	for _, c := range []struct {
+		expect    Expectation
+		tolerated []checking.Finding
+		want      Status
+	}{
+		{"lacks:" + signature, []checking.Finding{unproved}, Unknown},
+		{"lacks:kv/wrong-answer", []checking.Finding{unproved}, Unknown},
+		{"lacks:" + signature, []checking.Finding{proved, unproved}, Failed},
+		{"lacks:kv/stale-read", []checking.Finding{unproved}, Passed},
+		{ExpectValid, []checking.Finding{unproved}, Passed},
+	} {
+		s := Summary{Verdict: checking.Valid, Complete: []string{"kv"}, Tolerated: []string{signature}}
+		s.Unproved = Run{Results: []checking.Result{{Tolerated: c.tolerated}}}.unproved()
+		status, _, why := c.expect.Judge(s, "")
+		require.Equal(t, c.want, status, "%s: %s", c.expect, why)
+	}
+}
+
 func TestAUsersCheckerOfRaftsRulesIsIgnoredToo(t *testing.T) {
 	s := Summary{Verdict: checking.Invalid, Violated: []string{"linear", "own"}}
 	require.NotEmpty(t, Expectation("invalid:linear").Unmet(s))

@@ -20,6 +20,9 @@ func (r Run) KnownBugs() (lines []Line) {
 			if f.Repeats > 0 {
 				text += fmt.Sprintf(" (%d times)", f.Repeats+1)
 			}
+			if f.Unproved {
+				text += " (not proved)"
+			}
 			if !slices.Contains(findings[bug], text) {
 				findings[bug] = append(findings[bug], text)
 			}
@@ -40,4 +43,21 @@ func (r Run) matchedBugs() []string {
 	avoided := checkers.KnownBugs(r.History, nil)
 	return slices.DeleteFunc(checkers.KnownBugs(r.History, []checking.Result{counted}),
 		func(bug string) bool { return slices.Contains(avoided, bug) })
+}
+
+// unproved returns the tolerated signatures for which no finding is certain.
+func (r Run) unproved() (signatures []string) {
+	proved := map[string]bool{}
+	for _, result := range r.Results {
+		for _, f := range result.Tolerated {
+			proved[f.Signature] = proved[f.Signature] || !f.Unproved
+		}
+	}
+	for signature, ok := range proved {
+		if !ok {
+			signatures = append(signatures, signature)
+		}
+	}
+	slices.Sort(signatures)
+	return signatures
 }

@@ -62,6 +62,8 @@ type Summary struct {
 	KnownBugs  []string `json:"known_bugs,omitempty"`
 	// Tolerated has the signatures of the findings that do not count.
 	Tolerated []string `json:"tolerated,omitempty"`
+	// Unproved has those of the tolerated signatures for which no finding is certain.
+	Unproved []string `json:"unproved,omitempty"`
 	// Complete lists the checkers that saw and classified the whole history, and Partial has the reason for each one that
 	// did not. Summaries of earlier releases have neither.
 	Complete []string                   `json:"complete,omitempty"`
@@ -221,6 +223,7 @@ func (r Run) Summarize() Summary {
 			}
 		}
 	}
+	s.Unproved = r.unproved()
 	s.Complete, s.Partial = r.completeness()
 	s.Subjects = r.subjects()
 	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)

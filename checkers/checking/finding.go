@@ -23,6 +23,8 @@ type Finding struct {
 	Repeats int `json:"repeats,omitempty"`
 	// Known is the known bug that has this signature; nil if there is none.
 	Known *history.KnownBug `json:"known,omitempty"`
+	// Unproved marks a tolerated finding that is likely but not certain: the history may have a legal explanation.
+	Unproved bool `json:"unproved,omitempty"`
 	// Key is the register, set or lock that the violation is about; empty if it is about none, or several.
 	Key string `json:"key,omitempty"`
 	// Term is the election term that the violation is about; 0 if it is about none.

@@ -197,7 +197,9 @@ func (s *replayCache) take(ctx context.Context, h *history.History, o checking.O
 	}
 	left := s.replay
 	same := s.of == h && s.events == h.Len() && !slices.ContainsFunc(s.unproved, counts)
-	s.replay, s.of, s.unproved = nil, nil, nil
+	s.replay = nil
+	s.of = nil
+	s.unproved = nil
 	if left != nil && same {
 		return left, nil
 	}
@@ -233,6 +235,7 @@ func contradictionResult(
 		t.Ops[len(t.Ops)-1].Return = f.At
 	}
 	r := t.Result(anomaly, f.Variant, prose.Printable(f.Why))
+	r.Findings[0].Unproved = f.Unproved
 	if len(f.Calls) == 0 {
 		r.Findings[0].From, r.Findings[0].At = h.End(), h.End()
 	}

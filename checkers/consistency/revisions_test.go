@@ -192,3 +192,10 @@ func TestKeysOnlyWithoutLeases(t *testing.T) {
 	require.Equal(t, checking.Unknown, live.Check(t.Context(), running).Verdict,
 		"it must not end a run that may find worse")
 }
+
+func TestAResultSaysWhetherItsFindingIsProved(t *testing.T) {
+	for _, unproved := range []bool{false, true} {
+		r := contradictionResult(&history.History{}, checking.WrongAnswer, &replay.Finding{Unproved: unproved}, 0, "")
+		require.Equal(t, unproved, r.Findings[0].Unproved)
+	}
+}

@@ -24,6 +24,8 @@ type Finding struct {
 	Passed bool
 	// Mild marks a known wrong answer to one kind of request, which need not end a run.
 	Mild bool
+	// Unproved marks a tolerated finding that another choice of indeterminate changes may avoid.
+	Unproved bool
 	// Guarantee is the one that a watch broke.
 	Guarantee Guarantee
 }

@@ -34,6 +34,7 @@ func (r *Replay) provedLocally(ctx context.Context, in *index, quick *Replay) bo
 		return false
 	}
 	for _, f := range tolerated {
+		f.Unproved = true
 		f.Why += "; this is not proved, because other indeterminate changes may explain it"
 	}
 	return true

@@ -2,7 +2,6 @@ package replay
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -85,6 +84,6 @@ func TestAFindingOfOneWorldIsNotProved(t *testing.T) {
 
 		require.Equal(t, tolerated, beam.provedLocally(t.Context(), in, &Replay{}))
 		require.Equal(t, []*Finding{beam.KeysOnly}, beam.Findings)
-		require.Equal(t, tolerated, strings.Contains(beam.KeysOnly.Why, "not proved"))
+		require.Equal(t, tolerated, beam.KeysOnly.Unproved)
 	}
 }

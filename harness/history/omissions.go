@@ -28,7 +28,7 @@ func (n *Notes) Shortened() string {
 	if !loaded || n.Machine == nil || n.Machine.MemoryLimit == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the load ended early, after %v, because checking more would take over %d MiB of memory",
+	return fmt.Sprintf("the load ended early, after %v, because checking more would take over %d MiB (--check-memory)",
 		(load.To - load.From).Round(time.Second), n.Machine.MemoryLimit>>20)
 }
 
