@@ -46,7 +46,7 @@ type Output interface {
 //   - the first message of each process in each higher term, and the first of each leader of a term
 //   - in each term, the first two commit indices within the log that the leader was elected with, and of the later
 //     ones the first with the fewest acknowledgements
-//   - a node's highest acknowledgement, before it votes or asks for votes
+//   - a node's highest acknowledgement, before it votes, asks for votes or returns to a lower term
 //   - both copies of an entry that differ, once for each term
 //   - for each follower and term, the first acknowledgement after a sync, the first without a sync, and the first after
 //     the follower had reached a higher term
@@ -297,6 +297,9 @@ func (d *Digest) ack(t *term, m Message, note *history.Message, started time.Tim
 		note.Asked = d.at(offered)
 		if r := from.reached; r.Term > m.Term && r.Sent < note.Asked {
 			sample(afterHigherTerm)
+			if keep && from.acked.Term > m.Term {
+				d.recordAcked(from) // it shows how long the node stayed in the higher term
+			}
 		}
 		if started.Before(offered) {
 			d.time(m, note)

@@ -277,6 +277,24 @@ func TestAnswerAfterAHigherTerm(t *testing.T) {
 	require.Equal(t, []uint64{4, 0, 6}, indices)
 }
 
+// A known bug explains only an immediate return to a lower term, so a checker must see that a node stayed.
+func TestTheLastAnswerInAHigherTermIsRecorded(t *testing.T) {
+	c := elected()
+	for index := uint64(10); index <= 12; index++ {
+		c.send(n3, n2, Message{Type: history.MessageAppend, Term: 3, Entries: []history.Entry{{Index: index, Term: 3}}})
+		c.send(n2, n3, Message{Type: history.MessageAck, Term: 3, Index: index})
+	}
+	c.append(n2, 4, 0)
+	c.ack(n2, 4)
+
+	var indices []uint64
+	for _, m := range c.only(history.MessageAck) {
+		indices = append(indices, m.Index)
+		require.NotZero(t, m.Asked)
+	}
+	require.Equal(t, []uint64{10, 12, 4}, indices)
+}
+
 func TestAMessageBelongsToTheProcessOfItsConnection(t *testing.T) {
 	c := elected()
 	opened, restarted := c.tick(), c.tick()
