@@ -46,6 +46,15 @@ func follows(node string, term uint64, at time.Duration) event {
 	return func(l *Ledger) { said(&l.notes.Statuses, node, at, history.Status{Role: "follower", Term: term}) }
 }
 
+// succeeds is an election of which both nodes learn at once.
+func succeeds(node string, term uint64, at time.Duration) event {
+	return func(l *Ledger) {
+		won(node, term, at)(l)
+		follows("n1", term, at)(l)
+		follows("n2", term, at)(l)
+	}
+}
+
 func exited(at time.Duration, log ...string) event {
 	return func(l *Ledger) { said(&l.notes.Exits, "n1", at, history.Exit{Log: log}) }
 }
@@ -397,6 +406,12 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
 		},
 		RetriedExpiry: {
+			explains( // by the same process after another election, but not after a restart
+				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
+				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), exited(13*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains( // nor by one that no longer led when the timer fired
+				run(consul, handsOver(8*s), succeeds("n2", 2, 8*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
+				run(consul, handsOver(8*s), succeeds("n2", 2, s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
 			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 8*s+s/5)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
 			explains(run(consul, handsOver(8*s), exited(18*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), exited(18*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
 			explains(run(consul, handsOver(7*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(7*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),

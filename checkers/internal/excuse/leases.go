@@ -218,9 +218,7 @@ func (l *Ledger) retried(r reign, e Expiry) bool {
 			break
 		}
 	}
-	return l.retriedFrom(failed, append([]time.Duration{0}, retries...), e, func(again reign) bool {
-		return again.node == r.node && again.won > r.won && again.won < r.ended
-	})
+	return l.retriedFrom(failed, append([]time.Duration{0}, retries...), e, r.reelectedIn)
 }
 
 // retriedAfterTransfer reports whether the timer of a session can have fired while its leader tried to hand over, and
@@ -233,14 +231,23 @@ func (l *Ledger) retriedAfterTransfer(e Expiry) bool {
 		transfer := Window{From: f.Began, To: min(f.InForce, f.Healed)}
 		for _, fired := range l.lapses(e) {
 			failed := Window{From: max(fired.From, transfer.From), To: min(fired.To, transfer.To)}
-			// A successor has nothing to retry, because its timers start when it wins.
-			ownsTimer := func(r reign) bool { return r.won-margin+sessionTimer*e.TTL <= failed.To }
-			if failed.From <= failed.To && l.retriedFrom(failed, retries, e, ownsTimer) {
+			if failed.From <= failed.To && l.retriedByOwner(failed, e) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// retriedByOwner reports whether the process whose timer caused a failed attempt can have ended the session, in the
+// same reign or a later one. A successor has nothing to retry, because its timers start when it wins.
+func (l *Ledger) retriedByOwner(failed Window, e Expiry) bool {
+	return slices.ContainsFunc(l.leaders(), func(owner reign) bool {
+		ownsTimer := owner.won-margin+sessionTimer*e.TTL <= failed.To && failed.From <= owner.replaced
+		return ownsTimer && l.retriedFrom(failed, retries, e, func(r reign) bool {
+			return r == owner || owner.reelectedIn(r)
+		})
+	})
 }
 
 // retriedFrom reports whether a lease can have ended at one of some delays after a failed attempt, in a reign that
