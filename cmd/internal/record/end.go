@@ -143,6 +143,9 @@ func (r Results) judge(expect reports.Expectation) End {
 	for _, what := range s.Unchecked {
 		end.Caveats = append(end.Caveats, "not checked: "+what)
 	}
+	if s.Shortened != "" {
+		end.Caveats = append(end.Caveats, "the memory limit ended the load early (--check-memory)")
+	}
 
 	var lines []string
 	for _, exit := range s.Exits {
