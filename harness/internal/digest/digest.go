@@ -48,8 +48,8 @@ type Output interface {
 //     ones the first with the fewest acknowledgements
 //   - a node's highest acknowledgement, before it votes, asks for votes or returns to a lower term
 //   - both copies of an entry that differ, once for each term
-//   - for each follower and term, the first acknowledgement after a sync, the first without a sync, and the first after
-//     the follower had reached a higher term
+//   - for each follower and term, the first acknowledgement after a sync, the first without a sync, the first after
+//     the follower had reached a higher term, and the first well after it had asked for votes
 //   - for each follower and term, the first later answer that lacks an acknowledged entry, with the acknowledgement
 //   - a note a second about the heartbeats in a row that a lagging follower answers without being served
 //
@@ -105,7 +105,7 @@ type peer struct {
 	life    time.Duration
 	offers  offers
 	acked   history.Message // its highest acknowledgement
-	sampled [3]bool
+	sampled [sampleKinds]bool
 	lacked  bool // a lack was recorded
 	neglect neglect
 }
@@ -274,7 +274,13 @@ const (
 	afterSync = iota
 	withoutSync
 	afterHigherTerm
+	afterLostElection
+	sampleKinds
 )
+
+// settled is the time after a request for votes from which an answer shows that the candidate kept its new term. It
+// must not be shorter than the window of the excuse racing-candidacy.
+const settled = 100 * time.Millisecond
 
 // ack takes an acknowledgement of a process that started at the given time, and reports whether to record it.
 func (d *Digest) ack(t *term, m Message, note *history.Message, started time.Time) (keep bool) {
@@ -300,6 +306,10 @@ func (d *Digest) ack(t *term, m Message, note *history.Message, started time.Tim
 			if keep && from.acked.Term > m.Term {
 				d.recordAcked(from) // it shows how long the node stayed in the higher term
 			}
+		}
+		lostElection := from.reached.Type == history.MessageRequestVote && from.reached.Term == m.Term
+		if lostElection && note.Asked > from.reached.Sent+settled {
+			sample(afterLostElection)
 		}
 		if started.Before(offered) {
 			d.time(m, note)

@@ -295,6 +295,23 @@ func TestTheLastAnswerInAHigherTermIsRecorded(t *testing.T) {
 	require.Equal(t, []uint64{10, 12, 4}, indices)
 }
 
+// The last answer does not show that a candidate kept its term, if a stale append was already on its way.
+func TestAnAnswerWellAfterALostElectionIsRecorded(t *testing.T) {
+	c := elected()
+	c.send(n2, n3, Message{Type: history.MessageRequestVote, Term: 3})
+	for index := uint64(10); index <= 14; index++ {
+		c.send(n3, n2, Message{Type: history.MessageAppend, Term: 3, Entries: []history.Entry{{Index: index, Term: 3}}})
+		c.send(n2, n3, Message{Type: history.MessageAck, Term: 3, Index: index})
+		c.now = c.now.Add(settled / 2)
+	}
+
+	var indices []uint64
+	for _, m := range c.only(history.MessageAck) {
+		indices = append(indices, m.Index)
+	}
+	require.Equal(t, []uint64{10, 12}, indices)
+}
+
 func TestAMessageBelongsToTheProcessOfItsConnection(t *testing.T) {
 	c := elected()
 	opened, restarted := c.tick(), c.tick()
