@@ -406,6 +406,12 @@ func TestBoundaries(t *testing.T) {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
 		},
 		RetriedExpiry: {
+			explains( // at the second retry, only if a fault can have failed the first
+				run(consul, handsOver(8*s), succeeded(t, "grant"), faultAt(18*s, 19*s, history.Impact{Paused: n1})).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
+				run(consul, handsOver(8*s), succeeded(t, "grant")).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
+			explains( // or if the process did not lead then
+				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 25*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
+				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
 			explains( // by the same process after another election, but not after a restart
 				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
 				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), exited(13*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),

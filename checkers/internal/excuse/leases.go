@@ -263,8 +263,23 @@ func (l *Ledger) retriedFrom(failed Window, delays []time.Duration, e Expiry, qu
 		}) {
 			return true
 		}
+		if l.survivedAttempt(attempt, e, qualifies) {
+			return false
+		}
 	}
 	return false
+}
+
+// survivedAttempt reports whether a lease outlived a period in which an attempt to end it would have succeeded. Then
+// no retry was pending.
+func (l *Ledger) survivedAttempt(attempt Window, e Expiry, qualifies func(reign) bool) bool {
+	applied := l.drained(AnyNode, attempt.To)
+	if e.Alive <= applied || l.Covers(AnyFault, AnyNode, attempt.From, applied) {
+		return false
+	}
+	return slices.ContainsFunc(l.leaders(), func(r reign) bool {
+		return qualifies(r) && r.won+margin <= attempt.From && applied < min(r.replaced, r.ended)
+	})
 }
 
 // lapses returns the periods in which Consul's timer for a session may have fired.

@@ -491,7 +491,7 @@ var (
 		Anomaly: "a session ends early (variant on-retry)",
 		Node:    "any",
 		Period:  "0, 10, 30, 70, 150 or 310 s after the handover or the attempt, on the members' clocks",
-		Why:     "Consul retries the expiry without looking at renewals.",
+		Why:     "Consul retries the expiry until it succeeds, without looking at renewals.",
 	})
 	LateRenewal = rule(Rule{
 		Name: "late-renewal", Effect: Attributed,
