@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -26,28 +25,39 @@ func (c tree) Check(ctx context.Context, h *history.History) checking.Result {
 	var found []checking.Violation
 	rest := checkutil.Limited(ctx, c.Options, h, func(b *budget.Budget, h *history.History) checking.Result {
 		excuses := excuse.For(h)
-		trees, err := treesOf(b, h, excuses)
-		if err != nil {
+		coverage := treeCoverage{succeeded: make(map[verbUse]bool)}
+		var err error
+		if found, err = treeViolations(b, h, excuses, &coverage); err != nil {
 			return checking.Result{Verdict: checking.Unknown, Why: err.Error()}
 		}
-		found = treeViolations(b, h, trees, excuses)
-		return treeCoverage(trees, excuses)
+		return coverage.result(excuses)
 	})
 	return checking.Combine(rest, found...)
 }
 
-// treeViolations returns the first violation of each kind, wrong answers first.
+// treeViolations returns the first violation of each kind, wrong answers first. It decodes one tree at a time, because
+// decoded calls take twice the memory of the history.
 func treeViolations(
-	b *budget.Budget, h *history.History, trees map[string][]*treecheck.Call, excuses *excuse.Ledger,
-) []checking.Violation {
+	b *budget.Budget, h *history.History, excuses *excuse.Ledger, coverage *treeCoverage,
+) ([]checking.Violation, error) {
 	// The model asks about the time up to the end of a call, so that time stands for the call in the count.
 	steady := func(from, to time.Duration) bool {
 		return !excuses.Excuses(-int(to), excuse.AnyNode, from, to, excuse.AnyFault, excuse.NearElection)
 	}
 	var wrong, regressions []checking.Violation
-	roots := slices.SortedFunc(maps.Keys(trees), func(a, b string) int { return trees[a][0].ID - trees[b][0].ID })
+	roots, trees := treesOf(b, h)
+	grouped := b.Used()
 	for _, root := range roots {
-		calls := trees[root]
+		b.Release(b.Used() - grouped) // the previous tree
+		calls, err := decodeTree(b, trees[root], excuses)
+		if err != nil {
+			return nil, err
+		}
+		if len(calls) == 0 || !b.Step(0) {
+			continue
+		}
+		coverage.add(calls)
+
 		v := treecheck.Check(b, calls, steady)
 		if !b.Step(0) {
 			break
@@ -60,21 +70,29 @@ func treeViolations(
 				Continued: true})
 		}
 	}
-	return append(wrong, regressions...)
+	return append(wrong, regressions...), nil
 }
 
-// treesOf returns the calls that were answered or may have had an effect, by the root of their tree.
-func treesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) (map[string][]*treecheck.Call, error) {
-	trees := make(map[string][]*treecheck.Call)
-	type client struct {
-		root    string
-		process int
-	}
-	last := make(map[client]*treecheck.Call)
+// treesOf returns the roots of the trees in the order of their first calls, and the calls on each.
+func treesOf(b *budget.Budget, h *history.History) (roots []string, trees map[string][]history.Call) {
+	trees = make(map[string][]history.Call)
 	for op := range checkutil.Budgeted(b, checkutil.CallBytes, h.Calls()) {
 		if !slices.Contains([]string{kvtree.FRead, kvtree.FWait, kvtree.FWrite, kvtree.FTxn, kvtree.FSession}, op.F()) {
 			continue
 		}
+		root := kvtree.Root(op.Key())
+		if trees[root] == nil {
+			roots = append(roots, root)
+		}
+		trees[root] = append(trees[root], op)
+	}
+	return roots, trees
+}
+
+// decodeTree returns those calls on a tree that were answered or may have had an effect.
+func decodeTree(b *budget.Budget, ops []history.Call, excuses *excuse.Ledger) (calls []*treecheck.Call, err error) {
+	last := make(map[int]*treecheck.Call) // by process
+	for op := range checkutil.Budgeted(b, checkutil.CallBytes, slices.Values(ops)) {
 		asked, answered := op.Asked().Text(), op.Answer().Text()
 		b.Reserve(3 * (len(asked) + len(answered))) // as structs
 		c := &treecheck.Call{ID: op.Index(), Begin: op.Begin(), End: op.End()}
@@ -90,17 +108,15 @@ func treesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) (map[
 		case op.Kind() == history.Fail || !c.Request.Writes() || c.Request.Ops[0].Verb == kvtree.CreateSession:
 			continue // it had no effect, or made a session whose ID no client knows
 		}
-		root := kvtree.Root(op.Key())
-		trees[root] = append(trees[root], c)
-		caller := client{root, op.Process()}
-		if before := last[caller]; before != nil && before.End == c.Begin {
+		calls = append(calls, c)
+		if before := last[op.Process()]; before != nil && before.End == c.Begin {
 			c.Previous = before
 		}
-		last[caller] = c
-		c.IgnoreIndex = c.Answer == nil || excuses.TombstonesGone(c.ID, c.End-trees[root][0].Begin)
+		last[op.Process()] = c
+		c.IgnoreIndex = c.Answer == nil || excuses.TombstonesGone(c.ID, c.End-calls[0].Begin)
 		requireWakeup(excuses, c)
 	}
-	return trees, nil
+	return calls, nil
 }
 
 func wellFormed(r kvtree.Request) bool {
@@ -125,35 +141,45 @@ func requireWakeup(excuses *excuse.Ledger, c *treecheck.Call) {
 	c.IgnoreIndex = c.IgnoreIndex || len(c.Answer.Entries)+len(c.Answer.Keys) == 0
 }
 
-// treeCoverage is the result if there is no violation. It says which verbs have succeeded.
-func treeCoverage(trees map[string][]*treecheck.Call, excuses *excuse.Ledger) checking.Result {
-	type use struct {
-		verb kvtree.Verb
-		txn  bool
-	}
-	succeeded := make(map[use]bool)
-	var answers, refusals, blocking int
-	var wrote, read bool
-	for _, calls := range trees {
-		for _, c := range calls {
-			if c.Answer == nil {
-				continue
-			}
-			answers++
-			if c.Answer.Refused() {
-				refusals++
-				continue
-			}
-			if c.Request.After > 0 {
-				blocking++
-			}
-			wrote, read = wrote || c.Request.Writes(), read || len(c.Answer.Entries) > 0
-			for _, op := range c.Request.Ops {
-				succeeded[use{op.Verb, c.Request.Txn}] = true
-			}
+// verbUse is a verb, alone or in a transaction.
+type verbUse struct {
+	verb kvtree.Verb
+	txn  bool
+}
+
+// treeCoverage counts what the calls on trees have tested.
+type treeCoverage struct {
+	trees, answers, refusals, blocking int
+	wrote, read                        bool
+	succeeded                          map[verbUse]bool
+}
+
+// add counts the calls on one tree.
+func (t *treeCoverage) add(calls []*treecheck.Call) {
+	t.trees++
+	for _, c := range calls {
+		if c.Answer == nil {
+			continue
+		}
+		t.answers++
+		if c.Answer.Refused() {
+			t.refusals++
+			continue
+		}
+		if c.Request.After > 0 {
+			t.blocking++
+		}
+		t.wrote = t.wrote || c.Request.Writes()
+		t.read = t.read || len(c.Answer.Entries) > 0
+		for _, op := range c.Request.Ops {
+			t.succeeded[verbUse{op.Verb, c.Request.Txn}] = true
 		}
 	}
-	if !wrote || !read {
+}
+
+// result is the result if there is no violation. It says which verbs have succeeded.
+func (t *treeCoverage) result(excuses *excuse.Ledger) checking.Result {
+	if !t.wrote || !t.read {
 		return checking.Result{Reason: checking.TestedTooLittle,
 			Why: "no key of a tree was both written and read: use --workload tree, or a " +
 				"longer run"}
@@ -161,7 +187,7 @@ func treeCoverage(trees map[string][]*treecheck.Call, excuses *excuse.Ledger) ch
 	verbs := func(all []kvtree.Verb, txn bool) string {
 		var did, never []string
 		for _, v := range all {
-			if succeeded[use{v, txn}] {
+			if t.succeeded[verbUse{v, txn}] {
 				did = append(did, string(v))
 			} else {
 				never = append(never, string(v))
@@ -177,8 +203,8 @@ func treeCoverage(trees map[string][]*treecheck.Call, excuses *excuse.Ledger) ch
 		}
 		return "all verbs but " + prose.List(never)
 	}
-	return checking.NewTally(answers, "answer", excuses.Take()).Passf(
+	return checking.NewTally(t.answers, "answer", excuses.Take()).Passf(
 		"%s in %s are linearizable (%d refused, %d to blocking queries); %s succeeded alone, and %s in transactions",
-		prose.Count(answers, "answer"), prose.Count(len(trees), "tree"), refusals, blocking,
+		prose.Count(t.answers, "answer"), prose.Count(t.trees, "tree"), t.refusals, t.blocking,
 		verbs(kvtree.SingleVerbs(), false), verbs(kvtree.TxnVerbs(), true))
 }

@@ -3,6 +3,7 @@ package consistency
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -87,4 +88,28 @@ func TestTree(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTreesAreDecodedOneAtATime(t *testing.T) {
+	const trees = 200
+	value := strings.Repeat("v", 1000)
+	set := kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.Set, Key: "x", Value: value}}}
+	get := kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.Get, Key: "x"}}}
+	written := &kvtree.Answer{Entries: []kvtree.Entry{{Key: "x", Value: value, Create: 5, Modify: 5}}, Index: 5}
+	var calls []checktest.Call
+	for i := range trees {
+		for _, c := range []checktest.Call{treeCall(0, 5, set, &kvtree.Answer{}), treeCall(10, 15, get, written)} {
+			c.Key = fmt.Sprintf("t%d/", i)
+			calls = append(calls, c)
+		}
+	}
+	limit := checking.Options{Memory: uint64(trees * len(value))} // half of all values
+
+	r := checkWith(t, "tree", checktest.HistoryOf(t, calls...), limit)
+	require.Equal(t, checking.Valid, r.Verdict, r.Why)
+	require.Contains(t, r.Why, "400 answers in 200 trees")
+
+	calls[len(calls)-1].Output = string(checktest.JSON(kvtree.Answer{Index: 5})) // the last tree loses its key
+	r = checkWith(t, "tree", checktest.HistoryOf(t, calls...), limit)
+	require.Equal(t, checking.Invalid, r.Verdict, r.Why)
 }
