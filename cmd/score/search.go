@@ -85,7 +85,11 @@ func (r Runner) search(
 
 // isForgivable reports whether a search may have a few unknown runs like this one.
 func isForgivable(run *reports.Summary) bool {
-	return run != nil && run.Reason == checking.TestedTooLittle && len(run.Exits) == 0
+	if run == nil || len(run.Exits) > 0 {
+		return false
+	}
+	onlyShortened := run.Verdict == checking.Valid && run.Shortened != ""
+	return onlyShortened || run.Reason == checking.TestedTooLittle
 }
 
 func (r Runner) searchCommand(c Cell) string {

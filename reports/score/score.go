@@ -52,7 +52,7 @@ type Status string
 // instead be:
 //
 //   - Alarm: it found a violation that no planted bug can cause.
-//   - Unsure: its verdict is unknown, for a reason other than a missed bug.
+//   - Unsure: its verdict is unknown, for a reason other than a missed bug; or it is valid, but was shortened.
 //   - Broken: it has no verdict.
 const (
 	Found  Status = "found"
@@ -73,7 +73,8 @@ type Run struct {
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
 	// Status is "found" or "missed" for a planted bug, "passed" for a valid control run, "alarm" for a violation that
-	// no planted bug can cause, "unknown" for that verdict, or "broken" for a run without a verdict.
+	// no planted bug can cause, "unknown" for that verdict or for a valid run that the memory limit shortened, or
+	// "broken" for a run without a verdict.
 	Status Status `json:"status"`
 	// After is the duration of the load until the violation, or its whole duration if there was none.
 	After   time.Duration `json:"after_ns"`

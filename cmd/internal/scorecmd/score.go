@@ -79,8 +79,9 @@ such as shards, whose runs are added.
 Each run keeps its first result, unless a later one is a false alarm. Give it
 the flags of the shards: a run that they plan and no attempt has is an error.
 
-The exit code is 1 if a run within the time budget has no verdict, a control run
-was invalid or lost a server, or a bug was found less often than in --baseline.
+The exit code is 1 if a run within the time budget has no verdict, a run has a
+violation that no planted bug explains, a control run lost a server, or a bug
+was found less often than in --baseline.
 A damaged file also gives 1, until you remove it. Otherwise the exit code is 0.`,
 		Example: `  sunder score --bugs tuned --seeds 3 --time-limit 30s
   sunder score --profile swarm --profile fixed     # compare, on the same seeds
