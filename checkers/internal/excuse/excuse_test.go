@@ -457,7 +457,10 @@ func TestBoundaries(t *testing.T) {
 			begins(13*s, kill, won("n1", 2, 13*s)), ends(20*s, kill, won("n1", 2, 13*s), succeeded(t, "put")),
 			needs(exited(s), nothing, won("n1", 2, 5*s)),
 		},
-		SecondSnapshot: {begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s))},
+		SecondSnapshot: {
+			begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s)),
+			begins(3*s, installed(9, s), installed(9, 2*s), installed(12, 3*s)),
+		},
 		OlderSnapshot: {
 			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
 			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),

@@ -188,14 +188,17 @@ func restartedLeaders(l *Ledger) (all []Window) {
 
 func secondSnapshots(l *Ledger) (all []Window) {
 	ends := map[string]time.Duration{} // by node: the end of the process that received its last snapshot
+	last := map[string]uint64{}        // the index of that snapshot, or 0 if the history does not have it
 	for _, t := range l.notes.Told {
 		if t.What.What != history.ToldInstalledSnapshot {
 			continue
 		}
-		if t.At < ends[t.Node] {
+		repeated := last[t.Node] != 0 && last[t.Node] == t.What.SnapshotIndex // etcd logs each snapshot twice
+		if t.At < ends[t.Node] && !repeated {
 			all = append(all, Window{Node: t.Node, From: t.At, To: after(ends[t.Node], margin)})
 		}
 		ends[t.Node] = l.ended(t.Node, t.At)
+		last[t.Node] = t.What.SnapshotIndex
 	}
 	return all
 }
