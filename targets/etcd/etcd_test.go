@@ -249,7 +249,11 @@ func TestTarget(t *testing.T) {
 }
 
 func TestAlarms(t *testing.T) {
+	const rename = `{"level":"panic","msg":"failed to open snapshot backend","error":"failed to rename database snapshot file `
 	for line, want := range map[string]string{
+		rename + `(rename a52.snap.db db: no such file or directory)"}`: "panic (received snapshot is gone)",
+		rename + `(rename a52.snap.db db: input/output error)"}`:        "panic",
+
 		`{"level":"panic","caller":"v3/log.go:324","msg":"tocommit(9) is out of range"}`:                                                  "panic",
 		`{"level":"panic","panic":"consistent_index isn't equal to snapshot index. details: map[consistent_index:12 snapshot_index:9]."}`: "failed assertion (database ahead of snapshot)",
 		`{"level":"panic","msg":"failed to open snapshot backend","error":"failed to find database snapshot file"}`:                       "panic (received snapshot is gone)",

@@ -195,8 +195,11 @@ func databaseAhead(line []byte) bool {
 }
 
 // snapshotGone reports whether a log line shows the panic of a member that cannot find a snapshot that it has received.
-// The lines that repeat the panic do not have its error.
+// The file can also vanish after it was found, before it is renamed. The lines that repeat the panic do not have its
+// error.
 func snapshotGone(line []byte) bool {
 	has := func(text string) bool { return bytes.Contains(line, []byte(text)) }
-	return has("failed to open snapshot backend") && (has("failed to find database snapshot file") || !has(`"error":`))
+	notFound := has("failed to find database snapshot file")
+	vanished := has("failed to rename database snapshot file") && has("no such file or directory")
+	return has("failed to open snapshot backend") && (notFound || vanished || !has(`"error":`))
 }
