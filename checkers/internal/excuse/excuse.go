@@ -4,7 +4,7 @@
 // looks at faults or elections itself to decide that something is allowed. It asks a [Ledger], which also counts what
 // was excused, so that a pass can say how much it left out.
 //
-// To add an excuse, add a rule to table.go and its two boundary cases to TestBoundaries. docs/reference/excuses.md is
+// To add an excuse, declare a rule and add its two boundary cases to TestBoundaries. docs/reference/excuses.md is
 // generated from the table.
 package excuse
 

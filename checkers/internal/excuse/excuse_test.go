@@ -2,6 +2,7 @@ package excuse
 
 import (
 	"encoding/json"
+	"maps"
 	"testing"
 	"time"
 
@@ -228,92 +229,57 @@ func slowRenewal(gone time.Duration) Expiry {
 	return e
 }
 
-func TestBoundaries(t *testing.T) {
-	var (
-		nothing   = func(*Ledger) {}
-		killed    = history.Impact{Down: n1, Killed: n1}
-		kill      = fault(killed)
-		unplug    = fault(history.Impact{Down: n1, Unplugged: n1})
-		pause     = fault(history.Impact{Down: n1, Paused: n1})
-		power     = fault(history.Impact{Down: n1, Killed: n1, Unsynced: n1})
-		erase     = fault(history.Impact{Down: n1, Killed: n1, Erased: n1})
-		diskError = fault(history.Impact{Down: n1, Disk: n1})
-		oneError  = fault(history.Impact{Disk: n1, Erring: n1})
-		oneFull   = fault(history.Impact{Disk: n1, Erring: n1, Full: n1})
-		fullDisk  = fault(history.Impact{Down: n1, Disk: n1, Full: n1})
-		slowDisk  = fault(history.Impact{Disk: n1})
-		clock     = fault(history.Impact{Clock: n1})
-		cut       = fault(history.Impact{Cut: history.Link{From: "n1", To: "n2"}.Both()})
-		version   = fault(history.Impact{Version: n1})
-		upgrade   = fault(history.Impact{Version: n1, Upgraded: n1})
-		idleKill  = func(l *Ledger) { kill(l); l.notes.Faults[0].Nothing = true }
-		replace   = func(l *Ledger) { said(&l.notes.Memberships, "", 11*s, history.Members{Nodes: []string{"n2"}}) }
-		loads     = func(l *Ledger) { l.notes.Phases = []history.Span{{Phase: history.PhaseLoad, From: 3 * s}} }
-		busy      = machine(history.Machine{Others: 0.26})
-		consul    = trait(history.SessionTimers)
-		learned   = 14*s + margin
-		alarm     = history.Said[history.Alarm]{Node: "n1"}
-		high, low = history.Message{Sent: 5 * s}, history.Message{Sent: 6 * s}
-		request   = history.Message{Type: history.MessageRequestVote, Term: 3, Sent: 5 * s}
-		answer    = func(term uint64, asked time.Duration) history.Message {
-			return history.Message{Term: term, Asked: asked}
-		}
-		upstream = &history.KnownBug{Ref: "db#1", Tolerated: true}
-	)
-	exit := func(node string, at time.Duration) history.Said[history.Exit] {
-		return history.Said[history.Exit]{Node: node, At: at}
+// The events that the boundaries share.
+var (
+	nothing   = func(*Ledger) {}
+	killed    = history.Impact{Down: n1, Killed: n1}
+	kill      = fault(killed)
+	unplug    = fault(history.Impact{Down: n1, Unplugged: n1})
+	pause     = fault(history.Impact{Down: n1, Paused: n1})
+	power     = fault(history.Impact{Down: n1, Killed: n1, Unsynced: n1})
+	erase     = fault(history.Impact{Down: n1, Killed: n1, Erased: n1})
+	diskError = fault(history.Impact{Down: n1, Disk: n1})
+	oneError  = fault(history.Impact{Disk: n1, Erring: n1})
+	oneFull   = fault(history.Impact{Disk: n1, Erring: n1, Full: n1})
+	fullDisk  = fault(history.Impact{Down: n1, Disk: n1, Full: n1})
+	slowDisk  = fault(history.Impact{Disk: n1})
+	clock     = fault(history.Impact{Clock: n1})
+	cut       = fault(history.Impact{Cut: history.Link{From: "n1", To: "n2"}.Both()})
+	version   = fault(history.Impact{Version: n1})
+	upgrade   = fault(history.Impact{Version: n1, Upgraded: n1})
+	idleKill  = func(l *Ledger) { kill(l); l.notes.Faults[0].Nothing = true }
+	replace   = func(l *Ledger) { said(&l.notes.Memberships, "", 11*s, history.Members{Nodes: []string{"n2"}}) }
+	loads     = func(l *Ledger) { l.notes.Phases = []history.Span{{Phase: history.PhaseLoad, From: 3 * s}} }
+	busy      = machine(history.Machine{Others: 0.26})
+	consul    = trait(history.SessionTimers)
+	learned   = 14*s + margin
+	alarm     = history.Said[history.Alarm]{Node: "n1"}
+	high, low = history.Message{Sent: 5 * s}, history.Message{Sent: 6 * s}
+	request   = history.Message{Type: history.MessageRequestVote, Term: 3, Sent: 5 * s}
+	answer    = func(term uint64, asked time.Duration) history.Message {
+		return history.Message{Term: term, Asked: asked}
 	}
+	upstream = &history.KnownBug{Ref: "db#1", Tolerated: true}
+)
+
+func TestBoundaries(t *testing.T) {
 	compacts := func(flag string) bool {
 		may, _ := MayCompactItself(&history.Test{Target: "etcd", Options: map[string]string{"target-flag": flag}})
 		return may
 	}
-	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
-	again := won("n1", 3, 18*s)
-	claim := history.Said[history.Claim]{Node: "n1", What: history.Claim{Term: 2}}
 	cases := map[*Rule][]boundary{
 		Restart: {
 			begins(10*s, kill), ends(12*s, kill), onlyItsNode(kill), needs(kill, unplug), needs(kill, pause), needs(kill, idleKill),
 			ends(10*s, exited(10*s)), ends(10*s, version), begins(12*s, version),
 		},
-		Rejoin:     {ends(17*s, kill), needs(kill, unplug), ends(25*s, exited(10*s), succeeded(t, "read"))},
-		ErasedDisk: {begins(10*s, erase), ends(12*s, erase), onlyItsNode(erase), needs(erase, power), ends(11*s, replace)},
-		OwnCluster: {begins(10*s, erase), needs(erase, power), needs(nothing, replace, erase)},
-		RemovedMember: {
-			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),
-			needs(func(l *Ledger) { l.notes.Faults[0].Confirmed = false }, nothing, erase),
-		},
+		Rejoin:       {ends(17*s, kill), needs(kill, unplug), ends(25*s, exited(10*s), succeeded(t, "read"))},
+		ErasedDisk:   {begins(10*s, erase), ends(12*s, erase), onlyItsNode(erase), needs(erase, power), ends(11*s, replace)},
+		OwnCluster:   {begins(10*s, erase), needs(erase, power), needs(nothing, replace, erase)},
 		ErasedVoter:  {begins(10*s, erase), needs(erase, power)},
 		PowerFailure: {ends(12*s, power), onlyItsNode(power), needs(power, kill), needs(diskError, slowDisk)},
-		FailedDisk:   {begins(10*s, diskError), ends(12*s, diskError), onlyItsNode(diskError), needs(diskError, slowDisk)},
-		FatalError: {
-			begins(10*s, oneError), ends(17*s, oneError), onlyItsNode(oneError), needs(oneFull, slowDisk),
-			ends(11*s, oneError, exited(11*s)), ends(13*s+margin, oneError, faultAt(13*s, 14*s, killed)),
-			begins(30*s, oneError, alarmed(30*s, "panic: write wal: input/output error")),
-			ends(30*s+exitDelay, oneError, alarmed(30*s, "panic: no space left on device")),
-			decides(covers(FatalError, "n1", 30*s, oneError, exited(30*s, "EIO")), covers(FatalError, "n1", 30*s, oneError, exited(30*s, "fatal"))),
-			decides(covers(FatalError, "n1", 30*s, oneError, exited(30*s, "EIO")), covers(FatalError, "n1", 30*s, oneError, exited(20*s), exited(30*s, "EIO"))),
-		},
-		InheritedID: {
-			begins(11*s, erase, replace, named("old", s)), ends(13*s-1, erase, replace, named("old", s), named("new", 13*s)),
-			ends(14*s, erase, replace, named("old", s), rejoined),
-			decides(covers(InheritedID, "n1", 12*s, erase, replace, named("old", s)), covers(InheritedID, "n1", 12*s, erase, replace)),
-			decides(covers(InheritedID, "n1", 12*s, erase, replace, named("old", s)), covers(InheritedID, "n1", 12*s, erase, named("old", s))),
-		},
-		EarlyJoin: {ends(10*s, exitedEarly), onlyItsNode(exitedEarly), needs(exitedEarly, exited(10*s))},
-		NoSync:    {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
-		UnknownVoters: {
-			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),
-			needs(trait(history.ChangesVoters), nothing, tap(history.Tap{Off: "no tap"})),
-		},
-		UncertainQuorum: {
-			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(11*s)), uncertain(21*s, onlyN2Votes(10*s), allVote(11*s), succeeded(t, "write"))),
-			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(19*s+1), succeeded(t, "write")), uncertain(21*s, onlyN2Votes(10*s), allVote(19*s), succeeded(t, "write"))),
-			decides(uncertain(21*s, onlyN2Votes(22*s)), uncertain(21*s, onlyN2Votes(22*s+1))),
-			decides(uncertain(0, trait(history.ChangesVoters)), uncertain(0)),
-		},
-		TapLoss: {decides(run(tap(history.Tap{Lost: "gap"})).TapMissed(1), run(tap(history.Tap{Lost: "gap"})).TapMissed(0))},
-		Launch:  {ends(3*s-1, loads)},
-		Outage:  {begins(10*s, pause), ends(10*s, pause), onlyItsNode(pause), needs(pause, cut)},
+		NoSync:       {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
+		Launch:       {ends(3*s-1, loads)},
+		Outage:       {begins(10*s, pause), ends(10*s, pause), onlyItsNode(pause), needs(pause, cut)},
 		Handover: {
 			ends(15*s+margin, won("n1", 1, 0), won("n2", 2, 10*s)), ends(17*s+margin, won("n1", 1, 0), won("n2", 2, 10*s), cut),
 			ends(11*s+margin, won("n2", 1, 0), won("n3", 2, 10*s), follows("n1", 2, 11*s)), ends(16*s+margin, deposed, follows("n2", 2, 16*s)),
@@ -343,20 +309,8 @@ func TestBoundaries(t *testing.T) {
 			decides(FewIdleFaults(3, 1, 1), FewIdleFaults(2, 1, 1)), decides(FewIdleFaults(10, 5, 0), FewIdleFaults(9, 5, 0)),
 			decides(FewIdleFaults(18, 2, 2), FewIdleFaults(17, 2, 2)),
 		},
-		SupersededVote: {
-			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n2", 2, claim)),
-			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n1", 3, claim)),
-		},
 		UnreadWrite:   {decides(FewUnread(5, 10), FewUnread(6, 10))},
 		RareOperation: {decides(IsRare(1, 101, true), IsRare(1, 100, true)), decides(IsRare(1, 2, false), IsRare(1, 2, true))},
-		KnownBug: {
-			decides(Tolerates(upstream, false), Tolerates(&history.KnownBug{Ref: "db#1"}, false)),
-			decides(Tolerates(&history.KnownBug{Tolerated: true}, true), Tolerates(upstream, true)),
-		},
-		ToleratedPanic: {
-			decides(ExitFollows(alarm, exit("n1", 3*s)), ExitFollows(alarm, exit("n1", 3*s+1))),
-			decides(ExitFollows(alarm, exit("n1", 0)), ExitFollows(alarm, exit("n2", 0))),
-		},
 		Starved: {
 			decides(DelaysElection(run(machine(history.Machine{LateMax: s})).notes, 4*s), DelaysElection(run(machine(history.Machine{LateMax: s})).notes, 4*s+1)),
 			needs(busy, machine(history.Machine{Others: 0.25})), needs(busy, machine(history.Machine{Others: 0.26, Idle: 0.05})),
@@ -381,121 +335,15 @@ func TestBoundaries(t *testing.T) {
 		LostSyncedData:   {onlyItsNode(erase), needs(erase, diskError), needs(nothing, replace, erase)},
 		MixedVersion:     {onlyItsNode(version), needs(version, upgrade)},
 		ExhaustedMachine: {needs(exited(10*s, "bind: address already in use"), exited(10*s, "bad WAL")), ends(s, exited(s, "out of memory"))},
-		DeposedRevoke: {
-			explains(run(deposed, unplug).Explain(expiry(3*s, 12*s, 8*s, 11*s)), run(deposed, unplug).Explain(expiry(3*s, 12*s-1, 8*s, 11*s))),
-			explains(run(deposed, cut).Explain(expiry(2*s-1, 11*s, 8*s, 10*s)), run(deposed, cut).Explain(expiry(2*s, 11*s, 8*s, 10*s))),
-			explains(run(deposed, pause).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, pause).Explain(expiry(2*s, 12*s-1, 8*s, 11*s))),
-			explains(run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin, 8*s, 20*s)), run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin+1, 8*s, 20*s))),
-			explains(run(deposed, exited(10*s+1)).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, exited(10*s)).Explain(expiry(2*s, 12*s, 8*s, 11*s))),
-			explains(run(deposed, faultAt(9*s, 13*s, history.Impact{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
-			explains(run(deposed).Explain(expiry(learned-8*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(learned-8*s+1, 16*s, 8*s, 15*s))),
-			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
-			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
-		},
-		LatePromotion: {
-			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s, 99*s)), run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s+1, 99*s))),
-			explains(run(deposed, held(margin, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(margin+1, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
-			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s+1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
-			explains(run(deposed, held(0, 10*s-margin)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 10*s-margin-1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
-			explains(run(deposed, held(0, 12*s), exited(32*s-margin)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), exited(32*s-margin-1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
-			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
-		},
-		DeposedRenewal: {
-			explains(run(deposed).Explain(expiry(60*s, 70*s, learned)), run(deposed).Explain(expiry(60*s, 70*s, learned+1))),
-			explains(run(deposed).Explain(expiry(60*s, 70*s-margin, 13*s)), run(deposed).Explain(expiry(60*s, 70*s-margin-1, 13*s))),
-			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
-		},
-		RetriedExpiry: {
-			explains( // at the second retry, only if a fault can have failed the first
-				run(consul, handsOver(8*s), succeeded(t, "grant"), faultAt(18*s, 19*s, history.Impact{Paused: n1})).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
-				run(consul, handsOver(8*s), succeeded(t, "grant")).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
-			explains( // or if the process did not lead then
-				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 25*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
-				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
-			explains( // by the same process after another election, but not after a restart
-				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
-				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), exited(13*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains( // nor by one that no longer led when the timer fired
-				run(consul, handsOver(8*s), succeeds("n2", 2, 8*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
-				run(consul, handsOver(8*s), succeeds("n2", 2, s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 8*s+s/5)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s), exited(18*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), exited(18*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(7*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(7*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s-1, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 7*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 12*s), exited(11*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul).Explain(retried)),
-			explains(run(deposed, consul, again, exited(25*s)).Explain(retried), run(deposed, consul, again, exited(16*s)).Explain(retried)),
-			explains(run(deposed, consul, again).Explain(expiry(2*s, 25*s, 8*s, 24*s)), run(deposed, consul, again).Explain(expiry(2*s, 25*s+1, 8*s, 24*s))),
-			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul, again).Explain(expiry(2*s, 24*s, 23*s))),
-		},
-		ExpiryDuringRenewal: {
-			explains(run().Explain(slowRenewal(2*s)), run().Explain(slowRenewal(2*s-1))),
-			explains(run(won("n1", 1, 2*s)).Explain(slowRenewal(2*s)), run(won("n1", 1, 2*s-1)).Explain(slowRenewal(2*s))),
-			explains(run(won("n1", 1, margin)).Explain(expiry(2*s, 2*s, 0, 2*s)), run(won("n1", 1, margin+1)).Explain(expiry(2*s, 2*s, 0, 2*s))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, 2*s-1))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s+1, 0, 2*s+1))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, s, 2*s))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run(consul).Explain(expiry(2*s, 2*s, 0, 2*s))),
-		},
-		LateRenewal: {
-			explains(run(consul, succeeded(t, "grant")).Explain(expiry(9*s, 20*s+margin, 0, 18*s)), run(consul, succeeded(t, "grant")).Explain(expiry(9*s, 20*s+margin+1, 0, 18*s))),
-			explains(run(consul).Explain(expiry(2*s, 5*s, 0, 4*s)), run(consul).Explain(expiry(2*s, 5*s, 0, 4*s-1))),
-			explains(run(consul).Explain(expiry(2*s, 7*s, 0, 6*s)), run(consul).Explain(expiry(2*s, 7*s, 0, 6*s+1))),
-			explains(run(consul, faultAt(3*s, 7*s, killed)).Explain(expiry(2*s, 10*s, 0, 9*s)), run(consul, faultAt(3*s, 7*s-1, killed)).Explain(expiry(2*s, 10*s, 0, 9*s))),
-			explains(run(consul).Explain(expiry(2*s, 5*s, 0, 4*s)), run().Explain(expiry(2*s, 5*s, 0, 4*s))),
-		},
 		TimerRestart: {
 			decides(run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 18*s, 9*s), run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 18*s+1, 9*s)),
 			decides(run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 10*s, 9*s), run(won("n1", 2, 9*s+1)).RestartedTimer(0, 0, 10*s, 9*s)),
 		},
-		ReusedLeaseID: {
-			decides(PredecessorDue(3*s, 10*s, 11*s), PredecessorDue(3*s-1, 10*s, 11*s)),
-			decides(PredecessorDue(11*s, 10*s, 11*s), PredecessorDue(11*s+1, 10*s, 11*s)),
-		},
-		RestartedLeader: {
-			begins(13*s, kill, won("n1", 2, 13*s)), ends(20*s, kill, won("n1", 2, 13*s), succeeded(t, "put")),
-			needs(exited(s), nothing, won("n1", 2, 5*s)),
-		},
-		SecondSnapshot: {
-			begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s)),
-			begins(3*s, installed(9, s), installed(9, 2*s), installed(12, 3*s)),
-		},
-		OlderSnapshot: {
-			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
-			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
-		},
-		OutdatedSnapshot: {
-			ends(5*s+margin, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), sentSnapshot(20, 4*s), snapshot(5*s)),
-			needs(nothing, sentSnapshot(20, 4*s), acked(9, s), sentSnapshot(8, 2*s), snapshot(5*s)),
-			begins(2*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s)), ends(4*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), exited(4*s)),
-			needs(acked(9, s), acked(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(acked(9, 2*s), acked(9, 2*s+1), sentSnapshot(8, 2*s), snapshot(3*s)),
-			needs(committed(9, s), committed(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(snapshot(3*s), snapshot(s), acked(9, s), sentSnapshot(8, 2*s)),
-			needs(nothing, exited(2*s), acked(9, s), committed(9, s), sentSnapshot(8, 5*s), snapshot(6*s)),
-		},
-		RacingCandidacy: {
-			decides(run(followsAgain(5*s), answered(3, 5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s), answered(3, 5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
-			decides(run(followsAgain(5*s), answered(3, 6*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s), answered(3, 6*s-1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
-			decides(run(followsAgain(5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
-			decides(run(followsAgain(5*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s)).CandidacyRaced("n2", request, answer(2, 6*s), s)),
-			decides(run().CandidacyRaced("n1", request, answer(2, 5*s+s/10), s), run().CandidacyRaced("n1", request, answer(2, 5*s+s/10+1), s)),
-			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), 5*s), run().CandidacyRaced("n1", request, answer(2, 5*s), 5*s+1)),
-			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), s), run().CandidacyRaced("n1", request, answer(1, 5*s), s)),
-			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), s), run().CandidacyRaced("n1", history.Message{Term: 3, Sent: 5 * s}, answer(2, 5*s), s)),
-		},
-		MissingVoter: {
-			begins(10*s, fault(history.Impact{Erased: n1})),
-			needs(fault(history.Impact{Stopped: n1}), fault(history.Impact{Killed: n1})),
-		},
-		RacingHeartbeat: {
-			decides(raced(run(), high, low, high.Sent+3*s, s), raced(run(), high, low, high.Sent+3*s+1, s)),
-			decides(raced(run(faultAt(6*s, 59*s, history.Impact{Frozen: n1})), high, low, 60*s, s),
-				raced(run(faultAt(6*s, 59*s, history.Impact{Clock: n1})), high, low, 60*s, s)),
-			decides(raced(run(), high, low, 5*s+1, s), raced(run(), high, low, 5*s, s)),
-			decides(raced(run(), high, low, 6*s, 6*s), raced(run(), high, low, 6*s, 6*s+1)),
-			decides(raced(run(), high, low, 6*s, s), raced(run(), high, history.Message{Sent: 6 * s, Started: 1}, 6*s, s)),
-		},
 	}
+	maps.Copy(cases, crashBoundaries(t))
+	maps.Copy(cases, quorumBoundaries(t))
+	maps.Copy(cases, preconditionBoundaries(t))
+
 	for _, r := range Table {
 		t.Run(r.Name, func(t *testing.T) {
 			require.NotEmpty(t, cases[r], "every rule has a boundary")

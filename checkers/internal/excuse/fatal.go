@@ -4,8 +4,66 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// The rules for crashes and known bugs.
+var (
+	FailedDisk = rule(Rule{
+		Name: "failed-disk", windows: failedDisks,
+		Checkers: []string{"log"},
+		Event:    "a disk returns errors until a kill",
+		Anomaly:  "a panic, but not a data race or a memory error",
+		Node:     "that node",
+		Period:   "until the heal",
+		Why:      "Servers stop on purpose when they cannot write.",
+	})
+	FatalError = rule(Rule{
+		Name: "fatal-error", windows: fatalErrors,
+		Checkers: []string{"log", "recovery", "progress"},
+		Event:    "a single disk call fails",
+		Anomaly:  "an explicit panic or a logged fatal error, and the exit that follows; not a runtime error or corruption",
+		Node:     "that process",
+		Period:   "until 5 s after the heal, or later if the message names the error",
+		Why:      "Servers stop on purpose when they cannot write.",
+	})
+	InheritedID = rule(Rule{
+		Name: "inherited-id", windows: inheritedIDs,
+		Checkers: []string{"log"},
+		Event:    "a member that logs its ID is replaced",
+		Anomaly:  "an explicit panic",
+		Node:     "that node",
+		Period:   "from the removal until it logs a new ID, or has joined",
+		Why:      "A stale member can give the newcomer the ID of its predecessor, whose log it lacks. It starts over.",
+	})
+	EarlyJoin = rule(Rule{
+		Name: "early-join", windows: earlyJoins,
+		Checkers: []string{"log"},
+		Event:    "the launch starts a joining member again",
+		Anomaly:  "the member calls panic",
+		Node:     "that node",
+		Period:   "until that start",
+		Why:      "Programs stop on purpose when the cluster cannot admit them yet.",
+	})
+	KnownBug = rule(Rule{
+		Name:    "known-bug",
+		Event:   "a finding has the signature of a tolerated bug, or is accepted",
+		Anomaly: "that finding, if the checker can check everything else",
+		Node:    "any",
+		Period:  "the whole run",
+		Why:     "A known bug must not hide new ones.",
+	})
+	ToleratedPanic = rule(Rule{
+		Name:     "tolerated-panic",
+		Checkers: []string{"recovery", "progress"},
+		Event:    "a node logs a panic that is tolerated or accepted",
+		Anomaly:  "the node exits",
+		Node:     "that node",
+		Period:   "3 s",
+		Why:      "The exit is part of the same bug.",
+	})
 )
 
 var (
@@ -100,4 +158,25 @@ func (l *Ledger) ExitedOnPurpose(e history.Said[history.Exit]) bool {
 	}
 	crashed := slices.ContainsFunc(e.What.Log, accident.MatchString)
 	return explained && !crashed && l.Excuses(e.Index, e.Node, e.At, e.At, FatalError)
+}
+
+// earlyJoins needs no test of the alarms: the launch starts no member again that has logged another kind.
+func earlyJoins(l *Ledger) (all []Window) {
+	for _, e := range l.notes.EarlyExits {
+		all = append(all, Window{Node: e.Node, To: e.At})
+	}
+	return all
+}
+
+// exitDelay is how long after a panic its exit may be recorded, which happens once the node's last lines are read.
+const exitDelay = 3 * time.Second
+
+// ExitFollows decides [ToleratedPanic] for an exit and the alarm of a tolerated bug.
+func ExitFollows(alarm history.Said[history.Alarm], exit history.Said[history.Exit]) bool {
+	return alarm.Node == exit.Node && alarm.At <= exit.At && exit.At <= alarm.At+exitDelay
+}
+
+// Tolerates decides [KnownBug]. With failOnUpstream, only findings that the user accepted are tolerated.
+func Tolerates(bug *history.KnownBug, failOnUpstream bool) bool {
+	return bug != nil && bug.Tolerated && (!failOnUpstream || bug.Ref == "")
 }

@@ -182,25 +182,6 @@ func erasedMembers(l *Ledger) []Window {
 	}), "erased a disk")
 }
 
-func removals(l *Ledger) (all []Window) {
-	for _, f := range l.notes.Faults {
-		for _, node := range f.Took.Erased {
-			w := Window{Node: node, From: f.Began, To: f.Healed}
-			switch at, ok := l.removed(w); {
-			case ok:
-				w.To = after(at, margin) // a log is read with some delay
-			case f.Confirmed || f.Nothing:
-				continue
-			default:
-				// The member may apply its removal long before the harness learns of it, and a live checker looks meanwhile.
-				w.To = after(w.To, margin)
-			}
-			all = append(all, w)
-		}
-	}
-	return all
-}
-
 func damagedData(l *Ledger) []Window {
 	const did = "may have damaged its data"
 	all := forGood(l.during(func(t history.Impact) []string {

@@ -31,7 +31,7 @@ func TestTheManualHasTheTable(t *testing.T) {
 			}
 		}
 	}
-	fmt.Fprintf(&page, "\n<!-- Generated from checkers/internal/excuse/table.go. To update: %s -->\n", command)
+	fmt.Fprintf(&page, "\n<!-- Generated from checkers/internal/excuse. To update: %s -->\n", command)
 	if *update {
 		require.NoError(t, os.WriteFile(path, []byte(page.String()), 0o644))
 	}

@@ -7,6 +7,56 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
+// The rules for votes, voters and the tap.
+var (
+	SupersededVote = rule(Rule{
+		Name:     "superseded-vote",
+		Checkers: []string{"stored"},
+		Event:    "a node stores a later term, and was not seen to follow the winner of an election",
+		Anomaly:  "its disk has no vote in that election",
+		Node:     "that node",
+		Period:   "that term",
+		Why: "A node may vote and learn of a later term before it syncs. It then stores only the later term, which " +
+			"also keeps it from voting again. A tap that missed nothing must have seen the vote.",
+	})
+	UnknownVoters = rule(Rule{
+		Name: "unknown-voters", windows: unknownVoters,
+		Checkers: []string{"wire", "stored"},
+		Event:    "the settings let the server change its voters",
+		Anomaly:  "an election or a commit lacks a majority of the launched nodes",
+		Node:     "any",
+		Period:   "the whole run",
+		Why:      "The size of a quorum is not known.",
+	})
+	MissingVoter = rule(Rule{
+		Name: "missing-voter", windows: changedVoters,
+		Checkers: []string{"wire"},
+		Event:    "a member is replaced, is stopped gracefully, or loses its vote",
+		Anomaly:  "exactly half of the members elect a leader or commit an entry",
+		Node:     "any",
+		Period:   "the rest of the run; all of it if the server changed the voters by itself",
+		Why:      "Half of the members are a majority while one is not a voter.",
+	})
+	UncertainQuorum = rule(Rule{
+		Name:     "uncertain-quorum",
+		Checkers: []string{"recovery"},
+		Event:    "the members or voters change, or the settings let the server change its voters",
+		Anomaly:  "the survivors of a fault do not serve, and lack a majority of the old or the new list",
+		Node:     "any",
+		Period:   "until a survivor acknowledges a later write; with those settings, the whole run",
+		Why:      "A member may not know yet that the change is committed.",
+	})
+	TapLoss = rule(Rule{
+		Name:     "tap-loss",
+		Checkers: []string{"wire"},
+		Event:    "the tap reports that it missed traffic",
+		Anomaly:  "a rule is broken whose proof needs every message",
+		Node:     "any",
+		Period:   "the rest of the run",
+		Why:      "The missing vote or acknowledgement may have been sent.",
+	})
+)
+
 // QuorumUncertain decides [UncertainQuorum] for survivors that did not serve from from to to, and counts the item.
 //
 // A member may act on an older configuration until it has applied the change, so the survivors must be a majority of
@@ -53,6 +103,37 @@ func (l *Ledger) configurations(changes []history.Said[history.Members], from, t
 		case c.At <= to:
 			all = append(all, c.What.Nodes)
 		}
+	}
+	return all
+}
+
+func unknownVoters(l *Ledger) []Window {
+	taps := l.notes.Taps
+	return wholeRunIf(l.notes.Test == nil || l.notes.Test.Has(history.ChangesVoters) ||
+		len(taps) > 0 && taps[0].What.Off == "" && !taps[0].What.AllVote)
+}
+
+// TapMissed decides [TapLoss] for the message with some index, and counts it.
+func (l *Ledger) TapMissed(message int) bool {
+	return l.countIf(slices.ContainsFunc(l.notes.Taps, func(t history.Said[history.Tap]) bool {
+		return t.What.Lost != "" && t.Index < message
+	}), TapLoss, message)
+}
+
+// changedVoters returns the time from which the cluster may have had a voter fewer. A change is recorded only after it
+// took effect, so the fault that may lead to it counts too.
+func changedVoters(l *Ledger) (all []Window) {
+	from := func(at time.Duration) { all = append(all, Window{From: at, To: history.Never}) }
+	for _, f := range l.notes.Faults {
+		if len(f.Took.Erased)+len(f.Took.Stopped) > 0 {
+			from(f.Began)
+		}
+	}
+	for _, m := range l.notes.Memberships {
+		from(m.At)
+	}
+	if len(l.notes.Voters) > 0 { // the server changed them at an unknown time
+		from(0)
 	}
 	return all
 }

@@ -1,7 +1,6 @@
 package excuse
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -12,19 +11,6 @@ import (
 
 func noSync(l *Ledger) []Window {
 	return wholeRunIf(len(l.notes.Taps) > 0 && l.notes.Taps[0].What.NoSync)
-}
-
-func unknownVoters(l *Ledger) []Window {
-	taps := l.notes.Taps
-	return wholeRunIf(l.notes.Test == nil || l.notes.Test.Has(history.ChangesVoters) ||
-		len(taps) > 0 && taps[0].What.Off == "" && !taps[0].What.AllVote)
-}
-
-// TapMissed decides [TapLoss] for the message with some index, and counts it.
-func (l *Ledger) TapMissed(message int) bool {
-	return l.countIf(slices.ContainsFunc(l.notes.Taps, func(t history.Said[history.Tap]) bool {
-		return t.What.Lost != "" && t.Index < message
-	}), TapLoss, message)
 }
 
 // tombstoneLife is the minimum lifetime of a tombstone: Consul keeps it for 15 minutes, on a clock that a fault can
@@ -64,22 +50,6 @@ func PlainEtcd(t *history.Test) bool {
 		t.Options["program"]+t.Options["image"]+t.Options["server-config"] == ""
 }
 
-// earlyJoins needs no test of the alarms: the launch starts no member again that has logged another kind.
-func earlyJoins(l *Ledger) (all []Window) {
-	for _, e := range l.notes.EarlyExits {
-		all = append(all, Window{Node: e.Node, To: e.At})
-	}
-	return all
-}
-
-// exitDelay is how long after a panic its exit may be recorded, which happens once the node's last lines are read.
-const exitDelay = 3 * time.Second
-
-// ExitFollows decides [ToleratedPanic] for an exit and the alarm of a tolerated bug.
-func ExitFollows(alarm history.Said[history.Alarm], exit history.Said[history.Exit]) bool {
-	return alarm.Node == exit.Node && alarm.At <= exit.At && exit.At <= alarm.At+exitDelay
-}
-
 // FewIdleFaults decides [IdleFault]. Of a run's faults, acted had an effect and idle reported that they had none. The
 // user had named the family of requested idle ones.
 func FewIdleFaults(acted, idle, requested int) bool {
@@ -91,8 +61,3 @@ func IsRare(calls, all int, firstWorkload bool) bool { return !firstWorkload || 
 
 // FewUnread decides [UnreadWrite] for some of the acknowledged writes.
 func FewUnread(unread, all int) bool { return 2*unread <= all }
-
-// Tolerates decides [KnownBug]. With failOnUpstream, only findings that the user accepted are tolerated.
-func Tolerates(bug *history.KnownBug, failOnUpstream bool) bool {
-	return bug != nil && bug.Tolerated && (!failOnUpstream || bug.Ref == "")
-}

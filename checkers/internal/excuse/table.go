@@ -46,16 +46,6 @@ var (
 		Period:   "the rest of the run",
 		Why:      "The node's votes are gone.",
 	})
-	SupersededVote = rule(Rule{
-		Name:     "superseded-vote",
-		Checkers: []string{"stored"},
-		Event:    "a node stores a later term, and was not seen to follow the winner of an election",
-		Anomaly:  "its disk has no vote in that election",
-		Node:     "that node",
-		Period:   "that term",
-		Why: "A node may vote and learn of a later term before it syncs. It then stores only the later term, which " +
-			"also keeps it from voting again. A tap that missed nothing must have seen the vote.",
-	})
 	OwnCluster = rule(Rule{
 		Name: "own-cluster", windows: erasedMembers,
 		Checkers: []string{"wire"},
@@ -75,42 +65,6 @@ var (
 		Why: "The first reading may include data that was not synced. Votes that won an election must still be " +
 			"there.",
 	})
-	FailedDisk = rule(Rule{
-		Name: "failed-disk", windows: failedDisks,
-		Checkers: []string{"log"},
-		Event:    "a disk returns errors until a kill",
-		Anomaly:  "a panic, but not a data race or a memory error",
-		Node:     "that node",
-		Period:   "until the heal",
-		Why:      "Servers stop on purpose when they cannot write.",
-	})
-	FatalError = rule(Rule{
-		Name: "fatal-error", windows: fatalErrors,
-		Checkers: []string{"log", "recovery", "progress"},
-		Event:    "a single disk call fails",
-		Anomaly:  "an explicit panic or a logged fatal error, and the exit that follows; not a runtime error or corruption",
-		Node:     "that process",
-		Period:   "until 5 s after the heal, or later if the message names the error",
-		Why:      "Servers stop on purpose when they cannot write.",
-	})
-	InheritedID = rule(Rule{
-		Name: "inherited-id", windows: inheritedIDs,
-		Checkers: []string{"log"},
-		Event:    "a member that logs its ID is replaced",
-		Anomaly:  "an explicit panic",
-		Node:     "that node",
-		Period:   "from the removal until it logs a new ID, or has joined",
-		Why:      "A stale member can give the newcomer the ID of its predecessor, whose log it lacks. It starts over.",
-	})
-	EarlyJoin = rule(Rule{
-		Name: "early-join", windows: earlyJoins,
-		Checkers: []string{"log"},
-		Event:    "the launch starts a joining member again",
-		Anomaly:  "the member calls panic",
-		Node:     "that node",
-		Period:   "until that start",
-		Why:      "Programs stop on purpose when the cluster cannot admit them yet.",
-	})
 	NoSync = rule(Rule{
 		Name: "no-sync", windows: noSync,
 		Checkers: []string{"wire"},
@@ -124,42 +78,6 @@ var (
 
 // Leaders and members.
 var (
-	UnknownVoters = rule(Rule{
-		Name: "unknown-voters", windows: unknownVoters,
-		Checkers: []string{"wire", "stored"},
-		Event:    "the settings let the server change its voters",
-		Anomaly:  "an election or a commit lacks a majority of the launched nodes",
-		Node:     "any",
-		Period:   "the whole run",
-		Why:      "The size of a quorum is not known.",
-	})
-	MissingVoter = rule(Rule{
-		Name: "missing-voter", windows: changedVoters,
-		Checkers: []string{"wire"},
-		Event:    "a member is replaced, is stopped gracefully, or loses its vote",
-		Anomaly:  "exactly half of the members elect a leader or commit an entry",
-		Node:     "any",
-		Period:   "the rest of the run; all of it if the server changed the voters by itself",
-		Why:      "Half of the members are a majority while one is not a voter.",
-	})
-	UncertainQuorum = rule(Rule{
-		Name:     "uncertain-quorum",
-		Checkers: []string{"recovery"},
-		Event:    "the members or voters change, or the settings let the server change its voters",
-		Anomaly:  "the survivors of a fault do not serve, and lack a majority of the old or the new list",
-		Node:     "any",
-		Period:   "until a survivor acknowledges a later write; with those settings, the whole run",
-		Why:      "A member may not know yet that the change is committed.",
-	})
-	TapLoss = rule(Rule{
-		Name:     "tap-loss",
-		Checkers: []string{"wire"},
-		Event:    "the tap reports that it missed traffic",
-		Anomaly:  "a rule is broken whose proof needs every message",
-		Node:     "any",
-		Period:   "the rest of the run",
-		Why:      "The missing vote or acknowledgement may have been sent.",
-	})
 	Launch = rule(Rule{
 		Name: "launch", windows: launch,
 		Checkers: []string{"leader"},
@@ -353,23 +271,6 @@ var (
 		Period:   "at most half of the writes or, in a run with stale reads, all but one",
 		Why:      "Clients write until a key is retired, and the final reads are a sample.",
 	})
-	KnownBug = rule(Rule{
-		Name:    "known-bug",
-		Event:   "a finding has the signature of a tolerated bug, or is accepted",
-		Anomaly: "that finding, if the checker can check everything else",
-		Node:    "any",
-		Period:  "the whole run",
-		Why:     "A known bug must not hide new ones.",
-	})
-	ToleratedPanic = rule(Rule{
-		Name:     "tolerated-panic",
-		Checkers: []string{"recovery", "progress"},
-		Event:    "a node logs a panic that is tolerated or accepted",
-		Anomaly:  "the node exits",
-		Node:     "that node",
-		Period:   "3 s",
-		Why:      "The exit is part of the same bug.",
-	})
 )
 
 // These leave the verdict unknown.
@@ -449,138 +350,5 @@ var (
 		Node:     "that node",
 		Period:   "that exit",
 		Why:      "The machine may be the cause.",
-	})
-)
-
-// These are the preconditions of known bugs.
-var (
-	DeposedRevoke = rule(Rule{
-		Name: "deposed-revoke", Effect: Attributed,
-		Checkers: []string{"lease", "kv"},
-		Event: "a leader's process outlives the next election, and the lease runs out on its timer before it learns " +
-			"of that",
-		Anomaly: "a lease ends early (variant in-handover)",
-		Node:    "any",
-		Period: "from when the old leader runs and can reach a member until 0.5 s after its next grant or " +
-			"revocation, and at most 7 s after the handover; and the handover again, delayed by etcd's request timeout",
-		Why: "etcd's old leader asks the new one to revoke the lease. Further requests wait until lost ones time out.",
-	})
-	LatePromotion = rule(Rule{
-		Name: "late-promotion", Effect: Attributed,
-		Checkers: []string{"lease", "kv"},
-		Event:    "a goroutine of an etcd member is held from when it wins an election until it has a successor",
-		Anomaly:  "a lease ends early (variant in-handover)",
-		Node:     "any",
-		Period:   "from one TTL after both the hold and the grant, until the next election",
-		Why:      "The member starts a leader's timers when it goes on, and no renewal reaches them.",
-	})
-	DeposedRenewal = rule(Rule{
-		Name: "deposed-renewal", Effect: Attributed,
-		Checkers: []string{"lease", "kv"},
-		Event:    "a leader's process outlives the next election, and the lease is renewed during the handover",
-		Anomaly:  "a lease ends early (variant in-handover)",
-		Node:     "any",
-		Period:   "from one TTL after the election",
-		Why:      "The new leader does not learn of a renewal that the old one answered.",
-	})
-	RetriedExpiry = rule(Rule{
-		Name: "retried-expiry", Effect: Attributed,
-		Checkers: []string{"lease"},
-		Event: "a session runs out on the timer of a Consul leader that is deposed or tries to hand over, and the same " +
-			"process leads later",
-		Anomaly: "a session ends early (variant on-retry)",
-		Node:    "any",
-		Period:  "0, 10, 30, 70, 150 or 310 s after the handover or the attempt, on the members' clocks",
-		Why:     "Consul retries the expiry until it succeeds, without looking at renewals.",
-	})
-	LateRenewal = rule(Rule{
-		Name: "late-renewal", Effect: Attributed,
-		Checkers: []string{"lease"},
-		Event:    "a Consul session is not renewed for twice its TTL",
-		Anomaly:  "it is renewed, and still ends (variant after-late-renewal)",
-		Node:     "any",
-		Period:   "one TTL, not counting faults, and at most until 0.5 s after a later grant or revocation",
-		Why:      "The end of the session has been proposed already.",
-	})
-	ExpiryDuringRenewal = rule(Rule{
-		Name: "expiry-during-renewal", Effect: Attributed,
-		Checkers: []string{"lease", "kv"},
-		Event:    "an etcd lease falls due while a keep-alive is in flight",
-		Anomaly:  "the keep-alive succeeds, and the lease still ends (variant during-renewal)",
-		Node:     "any",
-		Period:   "at most until 0.5 s after a later grant or revocation",
-		Why:      "The leader does not check again whether the lease has expired, and its revocation is under way.",
-	})
-	ReusedLeaseID = rule(Rule{
-		Name: "reused-lease-id", Effect: Attributed,
-		Checkers: []string{"kv"},
-		Event:    "a lease is due to expire, and its ID is granted again",
-		Anomaly:  "the new lease ends early (variant early-expiry-of-reused-id)",
-		Node:     "any",
-		Period:   "from 7 s before the grant until the leader has applied it",
-		Why:      "etcd revokes an expired lease by its ID alone.",
-	})
-	RestartedLeader = rule(Rule{
-		Name: "restarted-leader", Effect: Attributed, windows: restartedLeaders,
-		Checkers: []string{"log"},
-		Event:    "a node restarts, and wins an election",
-		Anomaly:  "a panic (variant database-ahead-of-snapshot)",
-		Node:     "that node",
-		Period:   "until it acknowledges a write",
-		Why:      "etcd's database may be ahead of the commit index in its log.",
-	})
-	SecondSnapshot = rule(Rule{
-		Name: "second-snapshot", Effect: Attributed, windows: secondSnapshots,
-		Checkers: []string{"log"},
-		Event:    "one process receives a second snapshot",
-		Anomaly:  "a panic (variant received-snapshot-is-gone)",
-		Node:     "that node",
-		Period:   "until the process ends",
-		Why:      "etcd deletes the first snapshot, which it may not have applied.",
-	})
-	OlderSnapshot = rule(Rule{
-		Name: "older-snapshot", Effect: Attributed, windows: olderSnapshots,
-		Checkers: []string{"recovery"},
-		Event:    "a node saves a snapshot that is older than one that it has received",
-		Anomaly:  "it cannot read its WAL at a start (variant older-snapshot-saved-last)",
-		Node:     "that node",
-		Period:   "until its next snapshot",
-		Why:      "etcd 3.7 starts from the last snapshot in its WAL, and not from the newest.",
-	})
-	OutdatedSnapshot = rule(Rule{
-		Name: "outdated-snapshot", Effect: Attributed, windows: outdatedSnapshots,
-		Checkers: []string{"state"},
-		Event:    "a node installs a snapshot that ends before an entry that it has acknowledged or committed",
-		Anomaly:  "a part of its state differs (variant PART-after-outdated-snapshot)",
-		Node:     "that node",
-		Period:   "until its next snapshot from a leader, or until the process ends",
-		Why:      "hashicorp/raft takes the snapshot's members, and does not read the later ones in its log again.",
-	})
-	RemovedMember = rule(Rule{
-		Name: "removed-member", Effect: Attributed, windows: removals,
-		Checkers: []string{"log"},
-		Event:    "a fault removes a member",
-		Anomaly:  "a panic (variant own-id-is-unknown)",
-		Node:     "that node",
-		Period:   "until its removal is recorded",
-		Why:      "The member has applied its own removal, and was about to exit.",
-	})
-	RacingHeartbeat = rule(Rule{
-		Name: "racing-heartbeat", Effect: Attributed, windows: delayedNodes,
-		Checkers: []string{"wire"},
-		Event:    "a process enters a term that has a leader only after it has entered a higher one",
-		Anomaly:  "its term falls (variant skipped-term)",
-		Node:     "that node",
-		Period:   "3 s, not counting faults that delay the node or its messages",
-		Why:      "hashicorp/raft handles heartbeats outside its main goroutine.",
-	})
-	RacingCandidacy = rule(Rule{
-		Name: "racing-candidacy", Effect: Attributed,
-		Checkers: []string{"wire"},
-		Event:    "a process asks for votes, and the term before has a leader",
-		Anomaly:  "it accepts a message of that term (variant new-candidate)",
-		Node:     "that node",
-		Period:   "0.1 s; if it logged by then that it follows again, until it answers in the new term",
-		Why:      "hashicorp/raft stores a heartbeat's term if the node is a candidate, without comparing it again.",
 	})
 )

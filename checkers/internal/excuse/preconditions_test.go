@@ -1,0 +1,124 @@
+package excuse
+
+import (
+	"testing"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
+	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
+	again := won("n1", 3, 18*s)
+	return map[*Rule][]boundary{
+		DeposedRevoke: {
+			explains(run(deposed, unplug).Explain(expiry(3*s, 12*s, 8*s, 11*s)), run(deposed, unplug).Explain(expiry(3*s, 12*s-1, 8*s, 11*s))),
+			explains(run(deposed, cut).Explain(expiry(2*s-1, 11*s, 8*s, 10*s)), run(deposed, cut).Explain(expiry(2*s, 11*s, 8*s, 10*s))),
+			explains(run(deposed, pause).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, pause).Explain(expiry(2*s, 12*s-1, 8*s, 11*s))),
+			explains(run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin, 8*s, 20*s)), run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin+1, 8*s, 20*s))),
+			explains(run(deposed, exited(10*s+1)).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, exited(10*s)).Explain(expiry(2*s, 12*s, 8*s, 11*s))),
+			explains(run(deposed, faultAt(9*s, 13*s, history.Impact{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
+			explains(run(deposed).Explain(expiry(learned-8*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(learned-8*s+1, 16*s, 8*s, 15*s))),
+			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
+			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
+		},
+		LatePromotion: {
+			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s, 99*s)), run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s+1, 99*s))),
+			explains(run(deposed, held(margin, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(margin+1, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s+1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 10*s-margin)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 10*s-margin-1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 12*s), exited(32*s-margin)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), exited(32*s-margin-1)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
+		},
+		DeposedRenewal: {
+			explains(run(deposed).Explain(expiry(60*s, 70*s, learned)), run(deposed).Explain(expiry(60*s, 70*s, learned+1))),
+			explains(run(deposed).Explain(expiry(60*s, 70*s-margin, 13*s)), run(deposed).Explain(expiry(60*s, 70*s-margin-1, 13*s))),
+			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
+		},
+		RetriedExpiry: {
+			explains( // at the second retry, only if a fault can have failed the first
+				run(consul, handsOver(8*s), succeeded(t, "grant"), faultAt(18*s, 19*s, history.Impact{Paused: n1})).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
+				run(consul, handsOver(8*s), succeeded(t, "grant")).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
+			explains( // or if the process did not lead then
+				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 25*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
+				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
+			explains( // by the same process after another election, but not after a restart
+				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
+				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), exited(13*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains( // nor by one that no longer led when the timer fired
+				run(consul, handsOver(8*s), succeeds("n2", 2, 8*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
+				run(consul, handsOver(8*s), succeeds("n2", 2, s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 8*s+s/5)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s), exited(18*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), exited(18*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(consul, handsOver(7*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(7*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s-1, 4*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 7*s, 17*s))),
+			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 12*s), exited(11*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
+			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul).Explain(retried)),
+			explains(run(deposed, consul, again, exited(25*s)).Explain(retried), run(deposed, consul, again, exited(16*s)).Explain(retried)),
+			explains(run(deposed, consul, again).Explain(expiry(2*s, 25*s, 8*s, 24*s)), run(deposed, consul, again).Explain(expiry(2*s, 25*s+1, 8*s, 24*s))),
+			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul, again).Explain(expiry(2*s, 24*s, 23*s))),
+		},
+		LateRenewal: {
+			explains(run(consul, succeeded(t, "grant")).Explain(expiry(9*s, 20*s+margin, 0, 18*s)), run(consul, succeeded(t, "grant")).Explain(expiry(9*s, 20*s+margin+1, 0, 18*s))),
+			explains(run(consul).Explain(expiry(2*s, 5*s, 0, 4*s)), run(consul).Explain(expiry(2*s, 5*s, 0, 4*s-1))),
+			explains(run(consul).Explain(expiry(2*s, 7*s, 0, 6*s)), run(consul).Explain(expiry(2*s, 7*s, 0, 6*s+1))),
+			explains(run(consul, faultAt(3*s, 7*s, killed)).Explain(expiry(2*s, 10*s, 0, 9*s)), run(consul, faultAt(3*s, 7*s-1, killed)).Explain(expiry(2*s, 10*s, 0, 9*s))),
+			explains(run(consul).Explain(expiry(2*s, 5*s, 0, 4*s)), run().Explain(expiry(2*s, 5*s, 0, 4*s))),
+		},
+		ExpiryDuringRenewal: {
+			explains(run().Explain(slowRenewal(2*s)), run().Explain(slowRenewal(2*s-1))),
+			explains(run(won("n1", 1, 2*s)).Explain(slowRenewal(2*s)), run(won("n1", 1, 2*s-1)).Explain(slowRenewal(2*s))),
+			explains(run(won("n1", 1, margin)).Explain(expiry(2*s, 2*s, 0, 2*s)), run(won("n1", 1, margin+1)).Explain(expiry(2*s, 2*s, 0, 2*s))),
+			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, 2*s-1))),
+			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s+1, 0, 2*s+1))),
+			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, s, 2*s))),
+			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run(consul).Explain(expiry(2*s, 2*s, 0, 2*s))),
+		},
+		ReusedLeaseID: {
+			decides(PredecessorDue(3*s, 10*s, 11*s), PredecessorDue(3*s-1, 10*s, 11*s)),
+			decides(PredecessorDue(11*s, 10*s, 11*s), PredecessorDue(11*s+1, 10*s, 11*s)),
+		},
+		RestartedLeader: {
+			begins(13*s, kill, won("n1", 2, 13*s)), ends(20*s, kill, won("n1", 2, 13*s), succeeded(t, "put")),
+			needs(exited(s), nothing, won("n1", 2, 5*s)),
+		},
+		SecondSnapshot: {
+			begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s)),
+			begins(3*s, installed(9, s), installed(9, 2*s), installed(12, 3*s)),
+		},
+		OlderSnapshot: {
+			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
+			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
+		},
+		OutdatedSnapshot: {
+			ends(5*s+margin, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), sentSnapshot(20, 4*s), snapshot(5*s)),
+			needs(nothing, sentSnapshot(20, 4*s), acked(9, s), sentSnapshot(8, 2*s), snapshot(5*s)),
+			begins(2*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s)), ends(4*s, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), exited(4*s)),
+			needs(acked(9, s), acked(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(acked(9, 2*s), acked(9, 2*s+1), sentSnapshot(8, 2*s), snapshot(3*s)),
+			needs(committed(9, s), committed(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(snapshot(3*s), snapshot(s), acked(9, s), sentSnapshot(8, 2*s)),
+			needs(nothing, exited(2*s), acked(9, s), committed(9, s), sentSnapshot(8, 5*s), snapshot(6*s)),
+		},
+		RemovedMember: {
+			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),
+			needs(func(l *Ledger) { l.notes.Faults[0].Confirmed = false }, nothing, erase),
+		},
+		RacingHeartbeat: {
+			decides(raced(run(), high, low, high.Sent+3*s, s), raced(run(), high, low, high.Sent+3*s+1, s)),
+			decides(raced(run(faultAt(6*s, 59*s, history.Impact{Frozen: n1})), high, low, 60*s, s),
+				raced(run(faultAt(6*s, 59*s, history.Impact{Clock: n1})), high, low, 60*s, s)),
+			decides(raced(run(), high, low, 5*s+1, s), raced(run(), high, low, 5*s, s)),
+			decides(raced(run(), high, low, 6*s, 6*s), raced(run(), high, low, 6*s, 6*s+1)),
+			decides(raced(run(), high, low, 6*s, s), raced(run(), high, history.Message{Sent: 6 * s, Started: 1}, 6*s, s)),
+		},
+		RacingCandidacy: {
+			decides(run(followsAgain(5*s), answered(3, 5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s), answered(3, 5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
+			decides(run(followsAgain(5*s), answered(3, 6*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s), answered(3, 6*s-1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
+			decides(run(followsAgain(5*s+s/10)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s+s/10+1)).CandidacyRaced("n1", request, answer(2, 6*s), s)),
+			decides(run(followsAgain(5*s)).CandidacyRaced("n1", request, answer(2, 6*s), s), run(followsAgain(5*s)).CandidacyRaced("n2", request, answer(2, 6*s), s)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s+s/10), s), run().CandidacyRaced("n1", request, answer(2, 5*s+s/10+1), s)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), 5*s), run().CandidacyRaced("n1", request, answer(2, 5*s), 5*s+1)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), s), run().CandidacyRaced("n1", request, answer(1, 5*s), s)),
+			decides(run().CandidacyRaced("n1", request, answer(2, 5*s), s), run().CandidacyRaced("n1", history.Message{Term: 3, Sent: 5 * s}, answer(2, 5*s), s)),
+		},
+	}
+}

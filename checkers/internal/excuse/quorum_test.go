@@ -1,0 +1,32 @@
+package excuse
+
+import (
+	"testing"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
+	claim := history.Said[history.Claim]{Node: "n1", What: history.Claim{Term: 2}}
+	return map[*Rule][]boundary{
+		SupersededVote: {
+			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n2", 2, claim)),
+			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n1", 3, claim)),
+		},
+		UnknownVoters: {
+			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),
+			needs(trait(history.ChangesVoters), nothing, tap(history.Tap{Off: "no tap"})),
+		},
+		MissingVoter: {
+			begins(10*s, fault(history.Impact{Erased: n1})),
+			needs(fault(history.Impact{Stopped: n1}), fault(history.Impact{Killed: n1})),
+		},
+		UncertainQuorum: {
+			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(11*s)), uncertain(21*s, onlyN2Votes(10*s), allVote(11*s), succeeded(t, "write"))),
+			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(19*s+1), succeeded(t, "write")), uncertain(21*s, onlyN2Votes(10*s), allVote(19*s), succeeded(t, "write"))),
+			decides(uncertain(21*s, onlyN2Votes(22*s)), uncertain(21*s, onlyN2Votes(22*s+1))),
+			decides(uncertain(0, trait(history.ChangesVoters)), uncertain(0)),
+		},
+		TapLoss: {decides(run(tap(history.Tap{Lost: "gap"})).TapMissed(1), run(tap(history.Tap{Lost: "gap"})).TapMissed(0))},
+	}
+}
