@@ -80,7 +80,8 @@ func TestTheTallyDecides(t *testing.T) {
 		want   checking.Verdict
 	}{
 		"all checked":           {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{Checked: 1}}, checking.Valid},
-		"some excused":          {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{Checked: 1, Excused: restarts}}, checking.Valid},
+		"half excused":          {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{Checked: 2, Excused: restarts}}, checking.Valid},
+		"most excused":          {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{Checked: 1, Excused: restarts}}, checking.Unknown},
 		"all excused":           {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{Excused: restarts}}, checking.Unknown},
 		"one undecided":         {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{Checked: 1e6, Undecided: 1}}, checking.Unknown},
 		"nothing seen":          {checking.Result{Verdict: checking.Valid, Tally: &checking.Tally{}}, checking.Unknown},

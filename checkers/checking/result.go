@@ -92,9 +92,9 @@ type Result struct {
 	Took     time.Duration `json:"took_ns"`          // the duration of the check
 	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
-	// Tally says how much was checked. A result cannot be valid if its tally has an undecided item, or no checked one.
-	// It may be nil if the checker stopped early, at a violation or an error. In Go, checkers.Registry.Run turns such a
-	// valid result into an unknown one.
+	// Tally says how much was checked. A result cannot be valid if its tally has an undecided item, no checked one, or
+	// mostly excused ones. It may be nil if the checker stopped early, at a violation or an error. In Go,
+	// checkers.Registry.Run turns such a valid result into an unknown one.
 	Tally *Tally `json:"tally,omitempty"`
 	// Unchecked says that the check does not apply to the run. Verdict is then "valid", but does not count as a pass.
 	Unchecked bool `json:"unchecked,omitempty"`

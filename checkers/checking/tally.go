@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 )
 
@@ -40,6 +41,12 @@ func (t Tally) excused() (n int) {
 		n += items
 	}
 	return n
+}
+
+// mostlyExcused reports whether more than half of the items were excused. Those of known bugs count as checked: their
+// violations were found, and each bug has its own limit.
+func (t Tally) mostlyExcused() bool {
+	return 2*(t.excused()-t.Excused[excuse.KnownBug.Name]) > t.total()
 }
 
 func (t Tally) total() int { return t.Checked + t.excused() + t.Undecided }
@@ -80,7 +87,7 @@ func Uncheckedf(format string, args ...any) Result {
 }
 
 // applyTally turns a tally into the verdict. The absence of a violation is a pass only if the checker saw something,
-// decided all of it, and did not excuse all of it.
+// decided all of it, and did not excuse most of it.
 func applyTally(r Result) Result {
 	switch t := r.Tally; {
 	case r.Verdict != Valid || t == nil:
@@ -93,6 +100,9 @@ func applyTally(r Result) Result {
 		r.Reason = TestedTooLittle
 	case t.Checked == 0:
 		r.Verdict, r.Why = Unknown, fmt.Sprintf("nothing was checked in full (%s): use a longer run, or fewer faults", t)
+		r.Reason = TestedTooLittle
+	case t.mostlyExcused():
+		r.Verdict, r.Why = Unknown, fmt.Sprintf("most items were excused (%s): use a longer run, or fewer faults", t)
 		r.Reason = TestedTooLittle
 	}
 	return r

@@ -32,7 +32,7 @@ func TestSingle(t *testing.T) {
 		"too soon after the first":   {[]said{{1000, "n1", "leader", 1}, {1400, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Valid, ""},
 		"it was elected once more":   {[]said{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 3}}, checking.Valid, ""},
 		"it followed in between":     {[]said{{1000, "n1", "leader", 1}, {1500, "n1", "follower", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Valid, ""},
-		"before the load":            {[]said{{1, "n1", "leader", 1}, {20, "n2", "leader", 2}, {3000, "n2", "leader", 2}}, checking.Valid, ""},
+		"before the load":            {[]said{{1, "n1", "leader", 1}, {20, "n2", "leader", 2}, {200, "n1", "follower", 2}, {3000, "n2", "leader", 2}}, checking.Valid, ""},
 		"nobody ever said so":        {[]said{{1000, "n1", "follower", 0}}, checking.Unknown, "no node ever said that it leads"},
 		"two that say so in no term": {[]said{{1000, "n1", "leader", 0}, {2000, "n2", "leader", 0}, {3000, "n1", "leader", 0}}, checking.Invalid, ""},
 	} {

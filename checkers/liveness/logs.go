@@ -34,8 +34,8 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 			bad = append(bad, a)
 		}
 	}
-	// The history has only the alarms of a log. The rest of each member's log is one more item.
-	tally := checking.NewTally(max(1, len(notes.MembersAt(-1)))+len(notes.Alarms), "log section", excuses.Take())
+	// The history has only the alarms of a log. Each is an item, and so are the lines before, between and after them.
+	tally := checking.NewTally(max(1, len(notes.MembersAt(-1)))+2*len(notes.Alarms), "log section", excuses.Take())
 	// An attached cluster gets the checker leader exactly if its logs can be read.
 	if t := notes.Test; len(notes.Alarms) == 0 && (t == nil || t.Attached && !slices.Contains(t.Checkers, "leader")) {
 		return checking.Uncheckedf("the members' logs were not read")

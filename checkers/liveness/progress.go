@@ -52,8 +52,9 @@ func (p progress) Check(_ context.Context, h *history.History) checking.Result {
 		return r
 	}
 
-	// The load and the final reads are two conditions, and each fault and each exit is one more.
-	return checking.NewTally(2+len(notes.Faults)+len(notes.Exits), "condition", excuses.Take()).Passf("%s", said)
+	// The load and the final reads are two conditions, and each fault is one more. An exit adds two: it must have a
+	// reason, and its node must come back.
+	return checking.NewTally(2+len(notes.Faults)+2*len(notes.Exits), "condition", excuses.Take()).Passf("%s", said)
 }
 
 // vetoes are the conditions that a run fails. All are collected, so that a harmless one hides no serious one.

@@ -126,8 +126,9 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	if len(unexplainedExits(c.Options, h, excuses)) > 0 {
 		return judgeExits(h, whole)
 	}
-	// The cluster as a whole must recover, and so must each member, from the faults and from each exit.
-	tally := checking.NewTally(1+len(notes.MembersAt(h.End()))+len(notes.Exits), "recovery check", excuses.Take())
+	// The cluster as a whole must recover, and so must each member, from the faults and from each exit. The reason
+	// for an exit is an item of its own.
+	tally := checking.NewTally(1+len(notes.MembersAt(h.End()))+2*len(notes.Exits), "recovery check", excuses.Take())
 	bound := excuse.RecoverWithin(notes)
 	first := firstAfter(firsts, whole)
 	final, served := checkutil.FinalPhase(notes)

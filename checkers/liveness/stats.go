@@ -98,25 +98,31 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 		return notes.Test != nil && len(notes.Test.Workloads) > 1 && !slices.Contains(notes.Test.Workloads[0].Operations, f)
 	}
 	var never, seldom, calm, untested, words []string
-	answer := ""     // the commonest error of one operation that never succeeded
-	refused := false // one of those had too many errors for bad luck
+	answer := ""            // the commonest error of one operation that never succeeded
+	refused := false        // one of those had too many errors for bad luck
+	rare, undecided := 0, 0 // calls
 	for _, f := range slices.Sorted(maps.Keys(counts)) {
 		c := counts[f]
+		calls := c.OK + c.Fail + c.Info
 		if t := took[f]; len(t) > 0 {
 			slices.Sort(t)
 			c.P50, c.P99, c.Max = t[len(t)/2], t[len(t)*99/100], t[len(t)-1]
 			counts[f] = c
 			switch {
 			case could < minRatePeriod || under[f]:
-			case excuse.IsRare(c.OK+c.Fail+c.Info, all, !secondary(f)):
+			case excuse.IsRare(calls, all, !secondary(f)):
 				untested = append(untested, prose.Quote(f))
+				rare += calls
 			default:
 				calm = append(calm, prose.Quote(f))
+				undecided += calls
 			}
 		} else if secondary(f) && c.Fail+c.Info < minCalls {
 			seldom = append(seldom, prose.Quote(f))
+			rare += calls
 		} else {
 			never = append(never, prose.Quote(f))
+			undecided += calls
 			refused = refused || c.Fail+c.Info-c.Mismatch-errs[f][history.Taken] >= manyErrors
 			answer = cmp.Or(answer, mostFrequentError(f, errs[f]))
 		}
@@ -130,10 +136,11 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 		Verdict: checking.Valid, Why: strings.Join(words, "; "), Attach: checking.Attach(KindCounts, counts),
 	}
 	var excused map[string]int
-	if n := len(seldom) + len(untested); n > 0 {
-		excused = map[string]int{excuse.RareOperation.Name: n}
+	if rare > 0 {
+		excused = map[string]int{excuse.RareOperation.Name: rare}
 	}
-	r.Tally = new(checking.NewTally(len(counts), "operation type", excused).WithUndecided(len(never) + len(calm)))
+	// The items are calls, because a load of several workloads has more rare operations than common ones.
+	r.Tally = new(checking.NewTally(all, "call", excused).WithUndecided(undecided))
 	if len(seldom) > 0 {
 		r.Why += "; " + strings.Join(seldom, ", ") + " had too few calls to succeed, and was not tested"
 	}

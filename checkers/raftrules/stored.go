@@ -57,8 +57,10 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 			unread = append(unread, node)
 		}
 	}
-	// The items are the readings, the elections, the reloads, and the final state of each member.
-	items := votes.readings + len(notes.Claims) + len(notes.Reloads) + len(members)
+	// The items are the readings, their comparisons with the previous ones, the elections, the reloads, and the final
+	// state of each member.
+	comparisons := votes.readings - len(votes.byNode)
+	items := votes.readings + comparisons + len(notes.Claims) + len(notes.Reloads) + len(members)
 	tally := checking.NewTally(items, "observation", votes.excuses.Take())
 	reloads := ""
 	if n := len(notes.Reloads); n > 0 {
