@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -161,9 +162,11 @@ func TestStoredRunsCanBeRepeated(t *testing.T) {
 		summary, err := reports.ReadSummary(dir)
 		require.NoError(t, err)
 		args := strings.Fields(strings.ReplaceAll(summary.Command, "'", ""))[2:]
-		if i := slices.Index(args, "store.yaml"); i >= 0 {
-			args[i] = filepath.Join(t.TempDir(), "store.yaml")
-			require.NoError(t, os.WriteFile(args[i], storedBytes(t, storedPath("targets/store.yaml")), 0o644))
+		if i := slices.Index(args, "--target") + 1; filepath.Ext(args[i]) == ".yaml" {
+			paths, err := gate.Releases("*/" + args[i])
+			require.NoError(t, err)
+			args[i] = filepath.Join(t.TempDir(), args[i])
+			require.NoError(t, os.WriteFile(args[i], storedBytes(t, paths[0]), 0o644))
 			providePrograms(t, args[i])
 		}
 		for i, arg := range args {
@@ -307,6 +310,94 @@ func TestStoredSearchesContinue(t *testing.T) {
 		after := storedLedger(t, dir)
 		require.Equal(t, before.Runs()+1, after.Runs())
 		require.Equal(t, before.Findings, after.Findings)
+	})
+}
+
+// The night in the directory nightly had two findings: a crash of the target crashing, and a lost update of raft.
+const storedCrash = "log/panic/panic-runtime-error-invalid-memory-address-or-nil-pointer-dereference"
+
+// findingsOf returns the findings of a suite's result, which must have one for each target.
+func findingsOf(t *testing.T, dir string) map[string]reports.SuiteFinding {
+	t.Helper()
+	s, err := reports.ReadSuite(dir)
+	require.NoError(t, err)
+	byTarget := map[string]reports.SuiteFinding{}
+	for _, f := range s.Findings {
+		require.NotContains(t, byTarget, f.Target, "a second finding, %s", f.Signature)
+		byTarget[f.Target] = f
+	}
+	return byTarget
+}
+
+// A record alone gives the result of its night, and a resumed suite does not repeat what it has finished.
+func TestStoredRecords(t *testing.T) {
+	eachStored(t, "nightly", func(t *testing.T, dir string) {
+		t.Chdir(dir)
+		providePrograms(t, filepath.Join(dir, "crashing.yaml"))
+		stored, err := reports.ReadSuite("night")
+		require.NoError(t, err)
+		require.NoError(t, os.Remove("night/suite.json"))
+
+		for out, args := range map[string][]string{
+			"merged": {"merge", "merged", "night"},
+			"night":  {"suite", "nightly.yaml", "-o", "night", "--resume"},
+		} {
+			code, stdout, stderr := typed(t, args...)
+			require.Equal(t, child.Invalid, code, stdout+stderr)
+			s, err := reports.ReadSuite(out)
+			require.NoError(t, err)
+			require.Equal(t, stored.Outcomes, s.Outcomes, out)
+			require.Equal(t, storedCrash, findingsOf(t, out)["crashing"].Signature)
+		}
+	})
+}
+
+// skipWithoutPython skips a test that runs the target crashing.
+func skipWithoutPython(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil && os.Getenv("CI") != "true" {
+		t.Skip("python3 is not installed")
+	}
+}
+
+// The next night shows the crash again, and knows it from the memory.
+func TestStoredMemoriesContinue(t *testing.T) {
+	skipWithoutPython(t)
+	eachStored(t, "nightly", func(t *testing.T, dir string) {
+		t.Chdir(dir)
+		before := findingsOf(t, "night")
+
+		code, stdout, stderr := typed(t, "suite", "nightly.yaml", "--only", "crash", "-o", "next", "--memory", "memory",
+			"--repeat-budget", "0s")
+
+		require.Equal(t, child.Invalid, code, stdout+stderr)
+		after := findingsOf(t, "next")
+		for target, hits := range map[string]int{"crashing": 2, "raft": 1} {
+			require.Equal(t, reports.StateOngoing, after[target].State, target)
+			require.Equal(t, before[target].First, after[target].First, target)
+			require.Equal(t, hits, after[target].Hits, target)
+		}
+	})
+}
+
+// An accept file tolerates its crash in the run that it was written for, and in a new one.
+func TestStoredAcceptFiles(t *testing.T) {
+	skipWithoutPython(t)
+	eachStored(t, "nightly", func(t *testing.T, dir string) {
+		t.Chdir(dir)
+		runs, err := filepath.Glob("night/*-crashing-*")
+		require.NoError(t, err)
+		require.Len(t, runs, 1)
+		summary, err := reports.ReadSummary(runs[0])
+		require.NoError(t, err)
+
+		for _, args := range [][]string{{"check", runs[0]}, strings.Fields(summary.Command)[1:]} {
+			_, stdout, stderr := typed(t, append(args, "--accept", "accept.yaml", "--format", "json")...)
+			r, verdicts := parseResults(t, []byte(stdout))
+			require.Equal(t, checking.Valid, verdicts["log"], stdout+stderr)
+			log := r.Results[slices.IndexFunc(r.Results, func(r checking.Result) bool { return r.Checker == "log" })]
+			require.Len(t, log.Tolerated, 1)
+			require.Contains(t, stdout, "ticket STORE-12")
+		}
 	})
 }
 

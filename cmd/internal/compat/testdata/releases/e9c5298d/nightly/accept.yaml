@@ -1,0 +1,3 @@
+findings:
+  - signature: log/panic/panic-runtime-error-invalid-memory-address-or-nil-pointer-dereference
+    reason: ticket STORE-12
