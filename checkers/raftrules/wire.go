@@ -46,12 +46,12 @@ func (c wire) Check(ctx context.Context, h *history.History) checking.Result {
 func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 	notes := h.Notes()
 	if len(notes.Taps) == 0 {
-		return checking.Uncheckedf("the run recorded no tap")
+		return partial(checking.Uncheckedf("the run recorded no tap"))
 	}
 	tap := notes.Taps[len(notes.Taps)-1].What
 	switch {
 	case tap.Off != "":
-		return checking.Uncheckedf("%s", prose.Printable(tap.Off))
+		return partial(checking.Uncheckedf("%s", prose.Printable(tap.Off)))
 	case len(notes.Messages) == 0 && tap.Lost != "":
 		return checking.Unknownf(
 			"the tap could not follow the traffic (%s): check the target's Raft protocol, or use --no-tap",
@@ -68,7 +68,22 @@ func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 		r.checkMessage(m)
 	}
 	tally := checking.NewTally(len(notes.Messages), "recorded message", r.excuses.Take())
-	return checking.Combine(tally.Passf("%s", r.coverage()), r.found...)
+	rest := tally.Passf("%s", r.coverage())
+	switch {
+	case r.loss == nil:
+	case r.granted == 0:
+		rest = tally.Unknownf("the tap missed traffic (%s), and saw no vote: repeat the run",
+			prose.Printable(r.loss.What.Lost)).Because(checking.TestedTooLittle)
+	case rest.Verdict == checking.Valid:
+		rest = partial(rest)
+	}
+	return checking.Combine(rest, r.found...)
+}
+
+// partial marks a result of a run whose tap may have missed a violation.
+func partial(r checking.Result) checking.Result {
+	r.Partial = checking.TestedTooLittle
+	return r
 }
 
 // coverage says what was checked, and what was not.
@@ -94,8 +109,12 @@ func (r *raftRules) coverage() string {
 		why += "; quorums were not checked, because the voters are not known"
 	}
 	if r.loss != nil {
-		why += fmt.Sprintf("; the tap missed traffic from %s on (%s), so later syncs, commits, quorums and the logs "+
-			"of candidates were not checked", prose.Seconds(r.loss.At), prose.Printable(r.loss.What.Lost))
+		affected := "from then on"
+		if t.WholeFrom > 0 {
+			affected = fmt.Sprintf("in some terms before %d", t.WholeFrom)
+		}
+		why += fmt.Sprintf("; the tap missed traffic from %s on (%s), so syncs, commits, quorums and the logs of "+
+			"candidates were not checked %s", prose.Seconds(r.loss.At), prose.Printable(r.loss.What.Lost), affected)
 	}
 	return why
 }

@@ -94,6 +94,11 @@ func (w *tapHistory) wipe(node string) {
 
 func (w *tapHistory) lose() {
 	w.tap.Lost = "it fell behind"
+	w.wholeFrom(0)
+}
+
+func (w *tapHistory) wholeFrom(term uint64) {
+	w.tap.WholeFrom = term
 	w.add(history.Controller, history.Note, history.FTap, "", w.tap)
 }
 
@@ -114,6 +119,9 @@ var fullTap = history.Tap{Protocol: "p", Syncs: true, SelfVote: true, AllVote: t
 func TestWireRules(t *testing.T) {
 	noSync, lateSelfVote, someVote := fullTap, fullTap, fullTap
 	noSync.NoSync, lateSelfVote.SelfVote, someVote.AllVote = true, false, false
+	etcd := fullTap
+	etcd.Protocol = probingProtocol
+	recovered := func(w *tapHistory) { w.lose(); w.wholeFrom(3) }
 	revote := func(between func(w *tapHistory)) func(*tapHistory) {
 		return func(w *tapHistory) { between(w); w.vote("n2", "n3", 2) }
 	}
@@ -158,6 +166,9 @@ func TestWireRules(t *testing.T) {
 
 		{"no votes", fullTap, func(w *tapHistory) { w.beat("n3", "n1", 3) }, "missing-quorum/election"},
 		{"no votes seen", fullTap, func(w *tapHistory) { w.lose(); w.beat("n3", "n1", 3) }, ""},
+		{"no votes after the end of a loss", fullTap, func(w *tapHistory) { recovered(w); w.beat("n3", "n1", 3) }, "missing-quorum/election"},
+		{"no votes seen in a term from before its end", fullTap, func(w *tapHistory) { w.lose(); w.wholeFrom(4); w.beat("n3", "n1", 3) }, ""},
+		{"no votes seen after a second loss", fullTap, func(w *tapHistory) { recovered(w); w.lose(); w.beat("n3", "n1", 3) }, ""},
 		{"the only voter", someVote, func(w *tapHistory) { w.beat("n3", "n1", 3) }, ""},
 		{"a cluster of a wiped node", fullTap, func(w *tapHistory) { w.wipe("n3"); w.beat("n3", "n1", 3) }, ""},
 		{"a commit by a quorum", fullTap, func(w *tapHistory) { w.commit("n1", 2, 4, "n1", "n3") }, ""},
@@ -181,6 +192,28 @@ func TestWireRules(t *testing.T) {
 			w.wipe("n2")
 			w.started["n2"] = time.Millisecond
 		}), ""},
+		{"two votes of one process without syncs around a loss", noSync, revote((*tapHistory).lose), "double-vote"},
+		{"two votes around a restart, long after a loss and a wipe", fullTap, func(w *tapHistory) {
+			w.lose()
+			w.wipe("n2")
+			w.beat("n1", "n2", 2)
+			restart(w)
+			w.vote("n2", "n1", 3)
+			restart(w)
+			w.vote("n2", "n3", 3)
+		}, "double-vote"},
+		{"two votes around a wipe after the clock was set forward", fullTap, func(w *tapHistory) {
+			vote := func(to string) {
+				w.add(history.Observer, history.Note, history.FMessage, "n2", history.Message{
+					Type: history.MessageVote, To: to, Term: 3, Sent: w.now() + time.Hour, Started: w.started["n2"] + time.Hour,
+				})
+			}
+			w.lose()
+			restart(w)
+			vote("n1")
+			w.wipe("n2")
+			vote("n3")
+		}, ""},
 		{"two votes around a loss and a restart", fullTap, revote(func(w *tapHistory) { w.lose(); restart(w) }), "double-vote"},
 		{"two votes around another node's wipe", fullTap, revote(func(w *tapHistory) { w.wipe("n3"); restart(w) }), "double-vote"},
 		{"two votes around a replacement", fullTap, revote(func(w *tapHistory) {
@@ -247,6 +280,8 @@ func TestWireRules(t *testing.T) {
 		{"a successor's commit index", fullTap, oldCommit(func(w *tapHistory) { w.elect("n3", "n2", 3, 3, 1) }), ""},
 		{"perhaps a successor's commit index", fullTap, oldCommit((*tapHistory).lose), ""},
 
+		{"an old-term commit of etcd around a loss", etcd, oldCommit((*tapHistory).lose), "old-term-commit"},
+
 		{"a vote for an equal log", fullTap, func(w *tapHistory) { w.ack("n2", "n1", 2, 9); w.elect("n3", "n2", 3, 9, 2) }, ""},
 		{"a vote for a later term", fullTap, func(w *tapHistory) { w.ack("n2", "n1", 2, 9); w.elect("n3", "n2", 4, 5, 3) }, ""},
 		{"a vote for a shorter log", fullTap, staleVote(nothing), "stale-vote"},
@@ -264,6 +299,7 @@ func TestWireRules(t *testing.T) {
 		}), ""},
 		{"a wipe removed the entry", fullTap, staleVote(func(w *tapHistory) { w.wipe("n2") }), ""},
 		{"an unseen leader may have removed the entry", fullTap, staleVote((*tapHistory).lose), ""},
+		{"a leader may have removed the entry before a loss ended", fullTap, staleVote(recovered), ""},
 		{"a follower's log shrinks", fullTap, lacks(9, nothing), "forgotten-entry/follower"},
 		{"a follower lacks the next entry", fullTap, lacks(10, nothing), ""},
 		{"a later leader has cut a follower's log", fullTap, lacks(9, func(w *tapHistory) { w.elect("n3", "n1", 3, 3, 1) }), ""},
@@ -333,6 +369,36 @@ func TestWireSaysWhatItDidNotCheck(t *testing.T) {
 		r := w.check()
 		require.Equal(t, !strings.HasPrefix(c.want, "unknown"), r.Verdict == checking.Valid)
 		require.Contains(t, r.Status()+": "+r.Why, c.want)
+	}
+}
+
+func TestWireIsPartialIfTheTapMayHaveMissedAViolation(t *testing.T) {
+	elect := func(w *tapHistory) { w.elect("n1", "n2", 2, 3, 1) }
+	for name, tt := range map[string]struct {
+		tap     history.Tap
+		play    func(*tapHistory)
+		verdict checking.Verdict
+		partial bool
+		excused int
+	}{
+		"no loss":     {fullTap, elect, checking.Valid, false, 0},
+		"no tap":      {history.Tap{Off: "off"}, func(*tapHistory) {}, checking.Valid, true, 0},
+		"a loss":      {fullTap, func(w *tapHistory) { elect(w); w.lose(); w.ack("n2", "n1", 2, 4) }, checking.Valid, true, 1},
+		"it ends":     {fullTap, func(w *tapHistory) { w.lose(); w.wholeFrom(2); elect(w) }, checking.Valid, true, 0},
+		"a violation": {fullTap, func(w *tapHistory) { elect(w); w.lose(); w.vote("n2", "n3", 2) }, checking.Invalid, true, 1},
+		"at launch":   {fullTap, func(w *tapHistory) { w.lose(); elect(w) }, checking.Unknown, false, 3},
+		"no vote":     {fullTap, func(w *tapHistory) { w.ask("n1", "n2", 2, 3, 1); w.lose() }, checking.Unknown, false, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTapHistory(t, tt.tap)
+			tt.play(w)
+			r := w.check()
+			require.Equal(t, tt.verdict, r.Verdict, r.Why)
+			require.Equal(t, tt.partial, r.Partial != "")
+			if !r.Unchecked {
+				require.Equal(t, tt.excused, r.Tally.Excused["tap-loss"])
+			}
+		})
 	}
 }
 

@@ -26,7 +26,8 @@ import (
 func (r *raftRules) retainedEntry(m wireNote) (ack wireNote, entry history.Message, ok bool) {
 	ack, ok = r.acked[m.Node]
 	term := ack.What.Term
-	if !ok || term >= m.What.Term || r.snapshot[m.Node] >= term || !r.tapComplete(m) || !r.keptState(ack, m) {
+	if !ok || term >= m.What.Term || r.snapshot[m.Node] >= term ||
+		r.excuses.TapMissed(m.Index, term) || !r.keptState(ack, m) {
 		return ack, entry, false
 	}
 	entry = history.Message{Index: ack.What.Index, LogTerm: term}

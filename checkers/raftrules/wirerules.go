@@ -25,8 +25,8 @@ type nodeTerm struct {
 // only at earlier notes, so a violation in a prefix of a history is one of the whole.
 //
 // The rules argue in two ways. Some show two messages that no correct nodes can both have sent; these hold whatever
-// else the tap missed. The others argue that a message was never sent, and apply only until the tap first misses
-// traffic ([raftRules.tapComplete]). A rule that spans a restart also needs the node's disk to have survived it
+// else the tap missed. The others argue that a message was never sent, and apply only to terms of which the tap has
+// missed nothing ([raftRules.tapComplete]). A rule that spans a restart also needs the node's disk to have survived it
 // ([raftRules.keptState]).
 type raftRules struct {
 	budget  *budget.Budget
@@ -68,6 +68,8 @@ func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
 }
 
 func (r *raftRules) checkMessage(m wireNote) {
+	// A loss also keeps the tap from recording what would break a rule, so the message counts as excused in any case.
+	r.excuses.TapMissed(m.Index, m.What.Term)
 	if m.What.Type == history.MessageWait { // it summarizes other messages
 		r.checkCatchUp(m)
 		return
@@ -120,20 +122,23 @@ func compareEntries(a, b history.Message) int {
 	return cmp.Or(cmp.Compare(a.LogTerm, b.LogTerm), cmp.Compare(a.Index, b.Index))
 }
 
-// tapComplete reports whether the tap had missed nothing before a message. Rules that argue from the absence of a
-// message need that.
-func (r *raftRules) tapComplete(m wireNote) bool { return !r.excuses.TapMissed(m.Index) }
+// tapComplete reports whether, before a message, the tap had missed nothing of its term or of a later one. Rules that
+// argue from the absence of a message need that.
+func (r *raftRules) tapComplete(m wireNote) bool { return !r.excuses.TapMissed(m.Index, m.What.Term) }
 
 // keptState reports whether a node must have had the same persistent state for two of its messages.
 //
-// The cause of a loss may be that the clock was set. The times of starts then say nothing about the order of a message
-// and a fault, so every fault before the later message counts.
+// The cause of a loss may be that the clock was set. That moves the times in messages, but not those of their notes.
 func (r *raftRules) keptState(a, b wireNote) bool {
-	if r.loss != nil && r.loss.Index < b.Index {
-		return !r.excuses.Excuses(b.Index, a.Node, 0, b.At, excuse.NoSync, excuse.ErasedDisk)
-	}
 	from, to := min(a.What.Started, b.What.Started), max(a.What.Started, b.What.Started)
-	return from == to || !r.excuses.Excuses(b.Index, a.Node, from, to, excuse.NoSync, excuse.ErasedDisk)
+	if from == to {
+		return true
+	}
+	if r.loss != nil && r.loss.Index < b.Index {
+		from -= max(0, a.What.Sent-a.At, b.What.Sent-b.At) // a message is sent before it is noted
+		to = b.At
+	}
+	return !r.excuses.Excuses(b.Index, a.Node, from, to, excuse.NoSync, excuse.ErasedDisk)
 }
 
 // quorum returns the number of members that a message needs behind it, or 0 if that is unknown: a member that lost its
@@ -318,7 +323,7 @@ func (r *raftRules) checkLogMatching(m wireNote) {
 func (r *raftRules) checkCommit(m wireNote) {
 	request, ok := r.candidacy(m)
 	// A deposed leader of hashicorp/raft may send the commit index that it has learned from its successor.
-	if !ok || m.What.Term < r.highest || !r.tapComplete(m) {
+	if !ok || m.What.Term < r.highest || r.tap.Protocol != probingProtocol && !r.tapComplete(m) {
 		return
 	}
 	key, commit := nodeTerm{m.Node, m.What.Term}, m.What.Commit

@@ -11,7 +11,7 @@ import (
 // The notes of the tap, which reads the Raft messages between members. Each comment names the process that writes the
 // note, and the type of its value.
 const (
-	FTap     = "tap"     // Controller: the state of the [Tap] at the start, at its first loss, and at the end
+	FTap     = "tap"     // Controller: the state of the [Tap] at the start and the end, and around each loss
 	FMessage = "message" // Observer: a [Message] that the event's node sent
 )
 
@@ -28,8 +28,10 @@ type Tap struct {
 	SelfVote bool `json:"self_vote,omitempty"`
 	// AllVote says that all nodes are voters, except at most one that is being replaced.
 	AllVote bool `json:"all_vote,omitempty"`
-	// Lost says why the tap first missed some traffic, or is empty if it has missed none.
+	// Lost says why the tap last missed some traffic, or is empty if it has missed none.
 	Lost string `json:"lost,omitempty"`
+	// WholeFrom is, after a loss, the first term of which the tap has missed nothing. It is 0 while that is unknown.
+	WholeFrom uint64 `json:"whole_from_term,omitempty"`
 	// Messages counts the decoded messages, Entries the entries that were compared with an earlier copy, and Timed the
 	// acknowledgements and votes that were compared with their sender's syncs.
 	Messages int64 `json:"messages,omitempty"`

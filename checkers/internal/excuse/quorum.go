@@ -2,6 +2,7 @@ package excuse
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -52,7 +53,7 @@ var (
 		Event:    "the tap reports that it missed traffic",
 		Anomaly:  "a rule is broken whose proof needs every message",
 		Node:     "any",
-		Period:   "the rest of the run",
+		Period:   "the terms that began before all connections were readable, and all members had been heard again",
 		Why:      "The missing vote or acknowledgement may have been sent.",
 	})
 )
@@ -113,11 +114,20 @@ func unknownVoters(l *Ledger) []Window {
 		len(taps) > 0 && taps[0].What.Off == "" && !taps[0].What.AllVote)
 }
 
-// TapMissed decides [TapLoss] for the message with some index, and counts it.
-func (l *Ledger) TapMissed(message int) bool {
-	return l.countIf(slices.ContainsFunc(l.notes.Taps, func(t history.Said[history.Tap]) bool {
-		return t.What.Lost != "" && t.Index < message
-	}), TapLoss, message)
+// TapMissed decides [TapLoss] for the message with some index, and counts it. The question is whether the tap may have
+// missed earlier messages of a term, or of a later one.
+func (l *Ledger) TapMissed(message int, term uint64) bool {
+	return l.countIf(l.tapMissed(message, term), TapLoss, message)
+}
+
+func (l *Ledger) tapMissed(message int, term uint64) bool {
+	taps := l.notes.Taps
+	before := sort.Search(len(taps), func(i int) bool { return taps[i].Index >= message })
+	if before == 0 {
+		return false
+	}
+	tap := taps[before-1].What
+	return tap.Lost != "" && (tap.WholeFrom == 0 || term < tap.WholeFrom)
 }
 
 // changedVoters returns the time from which the cluster may have had a voter fewer. A change is recorded only after it

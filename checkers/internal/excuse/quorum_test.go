@@ -8,10 +8,15 @@ import (
 
 func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
 	claim := history.Said[history.Claim]{Node: "n1", What: history.Claim{Term: 2}}
+	lost, whole := tap(history.Tap{Lost: "gap"}), tap(history.Tap{Lost: "gap", WholeFrom: 5})
+	leads := func(l *Ledger) { // before the loss
+		said(&l.notes.Messages, "n1", 0, history.Message{Type: history.MessageHeartbeat, Term: 2})
+	}
 	return map[*Rule][]boundary{
 		SupersededVote: {
 			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n2", 2, claim)),
 			decides(run().VoteSuperseded("n2", 3, claim), run().VoteSuperseded("n1", 3, claim)),
+			decides(run(lost).VoteSuperseded("n2", 3, claim), run(leads, lost).VoteSuperseded("n2", 3, claim)),
 		},
 		UnknownVoters: {
 			needs(tap(history.Tap{}), tap(history.Tap{AllVote: true})),
@@ -27,6 +32,10 @@ func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
 			decides(uncertain(21*s, onlyN2Votes(22*s)), uncertain(21*s, onlyN2Votes(22*s+1))),
 			decides(uncertain(0, trait(history.ChangesVoters)), uncertain(0)),
 		},
-		TapLoss: {decides(run(tap(history.Tap{Lost: "gap"})).TapMissed(1), run(tap(history.Tap{Lost: "gap"})).TapMissed(0))},
+		TapLoss: {
+			decides(run(lost).TapMissed(1, 9), run(lost).TapMissed(0, 9)),
+			decides(run(lost, whole).TapMissed(1, 4), run(lost, whole).TapMissed(1, 5)),
+			decides(run(lost, whole, lost).TapMissed(1, 5), run(lost, whole, lost, whole).TapMissed(1, 5)),
+		},
 	}
 }

@@ -34,7 +34,7 @@ var (
 		Event:    "a fault erases synced data, or replaces a member",
 		Anomaly:  "a term, a vote or an entry is forgotten",
 		Node:     "that node",
-		Period:   "between the two observations; after a loss of the tap, any time before the second",
+		Period:   "between the two observations; after a loss of the tap, until the second is noted",
 		Why:      "Raft assumes that synced data survives.",
 	})
 	ErasedVoter = rule(Rule{

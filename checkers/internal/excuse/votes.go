@@ -19,12 +19,26 @@ func (l *Ledger) VoteSuperseded(node string, stored uint64, claim history.Said[h
 	votes := func(m history.Said[history.Message]) bool {
 		return m.Node == node && m.What.Type == history.MessageVote && m.What.Term == term && m.What.To == claim.Node
 	}
-	if taps := l.notes.Taps; len(taps) > 0 && taps[len(taps)-1].Index > claim.Index {
-		last := taps[len(taps)-1].What // it counts the messages when the tap has ended
-		if last.Messages > 0 && last.Lost == "" && !slices.ContainsFunc(l.notes.Messages, votes) {
-			return false
-		}
+	if l.tapSawElection(claim) && !slices.ContainsFunc(l.notes.Messages, votes) {
+		return false
 	}
 	return stored > term && node != claim.Node &&
 		!slices.ContainsFunc(l.notes.Statuses, follows) && !slices.ContainsFunc(l.notes.Messages, acknowledges)
+}
+
+// tapSawElection reports whether the tap has recorded all votes that won a term. They were sent before the winner's
+// first message as leader, and before its claim.
+func (l *Ledger) tapSawElection(claim history.Said[history.Claim]) bool {
+	term := claim.What.Term
+	for _, m := range l.notes.Messages {
+		if m.Node == claim.Node && m.What.Term == term && m.What.Type.FromLeader() {
+			return !l.tapMissed(m.Index, term)
+		}
+	}
+	if len(l.notes.Taps) == 0 {
+		return false
+	}
+	last := l.notes.Taps[len(l.notes.Taps)-1]
+	ended := last.What.Messages > 0 // only the last note has the counters
+	return ended && last.Index > claim.Index && !l.tapMissed(last.Index+1, term)
 }

@@ -34,13 +34,18 @@ func (f *Fleet) Tap(w target.RaftWire, members []string, d *digest.Digest) (read
 	return func(ctx context.Context) {
 		a := wire.NewAssembler(addrs, firstPort, wire.ProtocolOf(w), d)
 		defer a.Close()
-		tap := nodeagent.Tap{Sources: f.tapSources, Ahead: f.ahead, Output: struct {
-			*digest.Digest
-			*wire.Assembler
-		}{d, a}}
+		tap := nodeagent.Tap{Sources: f.tapSources, Ahead: f.ahead, Output: tapOutput{d, a}}
 		tap.Run(ctx)
 	}, nil
 }
+
+// tapOutput passes starts and syncs to a digest, and packets and their losses to its assembler.
+type tapOutput struct {
+	*digest.Digest
+	*wire.Assembler
+}
+
+func (o tapOutput) Lost(why string) { o.Missed(why) }
 
 // addSource adds an agent of a node to the tap, if there is one. A port of 0 captures no packets.
 func (f *Fleet) addSource(ctx context.Context, name string, a *agent, port uint16) error {

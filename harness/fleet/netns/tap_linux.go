@@ -47,13 +47,13 @@ func (f *Fleet) Tap(w target.RaftWire, members []string, d *digest.Digest) (read
 	return func(ctx context.Context) {
 		a := wire.NewAssembler(addrs, firstPort, wire.ProtocolOf(w), d)
 		defer a.Close()
-		if err := errors.Join(c.Read(ctx, a.Packet, d.Lost), c.Close()); err != nil {
+		if err := errors.Join(c.Read(ctx, a.Packet, a.Missed), c.Close()); err != nil {
 			d.Lost(fmt.Sprintf("packets could not be read: %v", err))
 		}
 	}, nil
 }
 
-// The ring of the capture, which lasts for three quarters of a second while its reader waits for a CPU.
+// The ring of the capture, which lasts for three quarters of a second while the controller waits for a CPU.
 const (
 	ringBytes = 32 << 20
 	ringDelay = 3 * time.Millisecond

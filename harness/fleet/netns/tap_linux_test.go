@@ -25,6 +25,7 @@ func (o tapOutput) Record(from string, m history.Message) {
 	o <- [3]any{from + ">" + m.To, m.Type, m.Term}
 }
 func (o tapOutput) Lost(why string)   { o <- why }
+func (tapOutput) Whole(uint64)        {}
 func (tapOutput) Granted(string)      {}
 func (tapOutput) Acknowledged(string) {}
 func (tapOutput) Committed(string)    {}
@@ -64,16 +65,19 @@ func TestTapSeesBothDirections(t *testing.T) {
 	require.Equal(t, [3]any{"n2>n1", history.MessageVote, uint64(7)}, <-out)
 }
 
+// beyondBuffer is more than the ring and its buffer hold.
+const beyondBuffer = 4 * ringBytes
+
 // A full ring delays no traffic, and the loss is reported before anything else.
 func TestTapReportsAFullRing(t *testing.T) {
 	read, out, client, server := connected(t)
 	go func() {
-		_, _ = client.Write(append([]byte("\x01\x81\xa4Term\x07"), make([]byte, 2*ringBytes)...))
+		_, _ = client.Write(append([]byte("\x01\x81\xa4Term\x07"), make([]byte, beyondBuffer)...))
 		client.Close()
 	}()
 	n, err := server.(*net.TCPConn).WriteTo(io.Discard)
 	require.NoError(t, err)
-	require.Greater(t, n, int64(2*ringBytes))
+	require.Greater(t, n, int64(beyondBuffer))
 	read()
 	require.Contains(t, <-out, "the kernel dropped")
 }

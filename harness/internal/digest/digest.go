@@ -30,8 +30,10 @@ type Message struct {
 type Output interface {
 	// Record is called with the messages that belong in the history.
 	Record(from string, m history.Message)
-	// Lost is called at the first loss, before any later message is recorded.
+	// Lost is called at each loss, before any later message is recorded. A cause is not repeated until Whole is called.
 	Lost(why string)
+	// Whole is called when the losses so far are known to affect only the terms before the given one.
+	Whole(term uint64)
 	// Granted, Acknowledged and Committed are called when a node grants a vote, acknowledges more entries than before,
 	// or announces a higher commit index than any leader before.
 	Granted(voter string)
@@ -65,7 +67,10 @@ type Digest struct {
 	commit  uint64 // the highest commit index
 	entries entryTable
 
-	lost                      bool
+	newest    uint64 // the highest term in any message
+	loss      *loss  // nil unless the extent of a loss is unknown
+	wholeFrom uint64 // the first term that earlier losses do not affect
+
 	messages, compared, timed int64
 }
 
@@ -132,14 +137,6 @@ func (d *Digest) Synced(node int, began, ended time.Time) { d.nodes[node].sync(b
 // Counts returns the counters of [history.Tap].
 func (d *Digest) Counts() (messages, entries, timed int64) { return d.messages, d.compared, d.timed }
 
-// Lost reports that some messages may be missing from now on.
-func (d *Digest) Lost(why string) {
-	if !d.lost {
-		d.lost = true
-		d.out.Lost(why)
-	}
-}
-
 // at converts a time by the wall clock, which is the only one that packets have.
 func (d *Digest) at(t time.Time) time.Duration { return t.Round(0).Sub(d.origin) }
 
@@ -196,6 +193,7 @@ func (d *Digest) Message(m Message) {
 	}
 	d.compare(m, note)
 	d.trackCatchUp(t, m, note)
+	d.trackLoss(m)
 }
 
 // note returns a message of a process that started at the given time, in the form of the history.
@@ -260,7 +258,7 @@ func (d *Digest) recordAcked(n *node) {
 
 // time adds the sender's last sync to an acknowledgement or a vote.
 func (d *Digest) time(m Message, note *history.Message) {
-	if d.syncs && !d.lost {
+	if d.syncs && d.loss == nil && m.Term >= d.wholeFrom {
 		d.timed++
 		note.Synced = new(time.Duration(0))
 		if began := d.nodes[m.From].syncedBefore(m.Sent); !began.IsZero() {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -25,6 +26,7 @@ func (c *cluster) Record(from string, m history.Message) {
 	c.recorded = append(c.recorded, history.Said[history.Message]{Node: from, What: m})
 }
 func (c *cluster) Lost(why string)          { c.events = append(c.events, "lost: "+why) }
+func (c *cluster) Whole(term uint64)        { c.events = append(c.events, fmt.Sprint("whole from ", term)) }
 func (c *cluster) Granted(node string)      { c.events = append(c.events, "granted "+node) }
 func (c *cluster) Acknowledged(node string) { c.events = append(c.events, "acknowledged "+node) }
 func (c *cluster) Committed(node string)    { c.events = append(c.events, "committed "+node) }
@@ -332,7 +334,8 @@ func TestEvents(t *testing.T) {
 	c.send(n3, n2, Message{Type: history.MessageVote, Term: 3})
 	c.Digest.Lost("first")
 	c.Digest.Lost("second")
-	require.Equal(t, []string{"committed n1", "acknowledged n2", "granted n3", "lost: first"}, c.events)
+	c.Digest.Lost("first")
+	require.Equal(t, []string{"committed n1", "acknowledged n2", "granted n3", "lost: first", "lost: second"}, c.events)
 }
 
 func TestOldTermsAreForgotten(t *testing.T) {
@@ -400,4 +403,45 @@ func TestAWaitNeedsTimeAndALeaderThatCouldReact(t *testing.T) {
 	c.append(n2, 5, 5)
 	repeat(c, 30_100, heartbeat, answer) // a message takes a millisecond
 	require.Len(t, c.only(history.MessageWait), 60)
+}
+
+func TestALossEndsWhenAllNodesWereHeardTwice(t *testing.T) {
+	hear := func(c *cluster, term uint64, nodes ...int) {
+		time.Sleep(2 * rollPause)
+		c.now = time.Now()
+		for _, n := range nodes {
+			c.send(n, (n+1)%3, Message{Type: history.MessageAck, Term: term})
+		}
+	}
+	all := []int{n1, n2, n3}
+	for name, tt := range map[string]struct {
+		play func(*cluster)
+		want []string
+	}{
+		"twice":            {func(c *cluster) { hear(c, 2, all...); hear(c, 2, all...) }, []string{"whole from 3"}},
+		"without a pause":  {func(c *cluster) { hear(c, 2, n1, n2, n3, n1, n2, n3) }, nil},
+		"a node is silent": {func(c *cluster) { hear(c, 2, all...); hear(c, 2, n1, n2) }, nil},
+		"a missed term":    {func(c *cluster) { hear(c, 2, all...); hear(c, 5, all...) }, []string{"whole from 6"}},
+		"a node is behind": {func(c *cluster) { hear(c, 2, all...); hear(c, 5, n1, n2); hear(c, 2, n3) }, nil},
+		"the loss goes on": {func(c *cluster) { hear(c, 2, all...); c.Digest.Lost("x"); hear(c, 2, all...) }, nil},
+		"packets from before the loss": {func(c *cluster) {
+			for range 10000 {
+				c.send(n1, n2, Message{Type: history.MessageHeartbeat, Term: 2})
+				c.ack(n2, 0)
+				c.ack(n3, 0)
+			}
+		}, nil},
+		"another loss": {
+			func(c *cluster) { hear(c, 2, all...); hear(c, 2, all...); c.Digest.Lost("x") }, []string{"whole from 3", "lost: x"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := elected()
+				c.Digest.Lost("x")
+				tt.play(c)
+				require.Equal(t, append([]string{"lost: x"}, tt.want...), c.events)
+			})
+		})
+	}
 }

@@ -2,7 +2,6 @@ package nodeagent
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"net/netip"
 	"net/rpc"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -186,7 +186,7 @@ func (c *container) SetPlugged(up bool, _ *None) error {
 	return c.device.Unplug(context.Background())
 }
 
-// captureConfig has a ring that lasts for a second while the controller waits for a CPU.
+// captureConfig has a ring that lasts for a second while the agent waits for a CPU.
 func captureConfig(device int, port uint16) nodehost.CaptureConfig {
 	return nodehost.CaptureConfig{
 		Interfaces: []int{device}, Outgoing: true, Port: port, Bytes: 12 << 20, Delay: 10 * time.Millisecond,
@@ -226,7 +226,10 @@ func (c *container) Activity(_ None, a *Activity) error {
 	if c.capture == nil {
 		return nil
 	}
-	return c.capture.Drain(
+	var losses []string
+	err := c.capture.Drain(
 		func(at time.Time, ip []byte) { a.Packets = append(a.Packets, Packet{at.UnixNano(), bytes.Clone(ip)}) },
-		func(why string) { a.Lost = cmp.Or(a.Lost, why) })
+		func(why string) { losses = append(losses, why) })
+	a.Lost = strings.Join(slices.Compact(losses), "; ")
+	return err
 }

@@ -1,6 +1,7 @@
 package nodehost
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -13,16 +14,26 @@ import (
 
 	"github.com/mdlayher/socket"
 	"golang.org/x/net/bpf"
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/sys/unix"
 )
 
 // Capture is a packet socket with a ring buffer (Linux's Documentation/networking/packet_mmap.rst). The kernel copies
 // packets to the ring and never waits for the reader. A plain socket would need a system call for each packet, and its
 // buffer is limited to net.core.rmem_max.
+//
+// The kernel retires a block after [CaptureConfig].Delay however empty it is, so the ring lasts only about a second. A
+// goroutine therefore moves the used part of each block to a buffer, where it waits for [Capture.Read] or
+// [Capture.Drain]. If the buffer is full, the ring fills up, and the kernel counts what it drops.
 type Capture struct {
 	conn *socket.Conn
 	ring []byte
-	next int // block
+
+	buffer chan []byte         // copies of blocks; closed when pump has returned
+	room   *semaphore.Weighted // the free bytes of the buffer
+	stop   func()              // ends pump
+	err    error               // of pump
+
 	// captured counts the packets that the kernel has put into the ring, and passed those that were read.
 	captured, passed uint64
 	stepped          func() time.Duration
@@ -34,13 +45,18 @@ type CaptureConfig struct {
 	Outgoing   bool // packets that leave by the interfaces, instead of those that arrive
 	Port       uint16
 	Bytes      int
-	// Delay is when the kernel hands over a block that is not full. It delays triggers. While the reader waits for a
+	// Delay is when the kernel hands over a block that is not full. It delays triggers. While the process waits for a
 	// CPU, the ring lasts that long for each of its blocks.
 	Delay time.Duration
 }
 
-// blockSize fits a segment of 64 KiB that is yet to be split.
-const blockSize = 128 << 10
+const (
+	// blockSize fits a segment of 64 KiB that is yet to be split.
+	blockSize = 128 << 10
+	// bufferBytes and bufferBlocks limit the buffer. Under light traffic, it lasts for over a minute.
+	bufferBytes  = 64 << 20
+	bufferBlocks = 1 << 15
+)
 
 // NewCapture begins to capture.
 func NewCapture(config CaptureConfig) (*Capture, error) {
@@ -75,6 +91,15 @@ func NewCapture(config CaptureConfig) (*Capture, error) {
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
+
+	c.buffer = make(chan []byte, bufferBlocks)
+	c.room = semaphore.NewWeighted(bufferBytes)
+	ctx, cancel := context.WithCancel(context.Background())
+	c.stop = cancel
+	go func() {
+		defer close(c.buffer)
+		c.err = c.pump(ctx)
+	}()
 	return c, nil
 }
 
@@ -120,38 +145,52 @@ func captureFilter(interfaces []int, port uint16) []bpf.Instruction {
 	)
 }
 
-// block returns the next block of the ring, and its header.
-func (c *Capture) block() ([]byte, *unix.TpacketHdrV1) {
-	block := c.ring[c.next*blockSize:][:blockSize]
-	return block, (*unix.TpacketHdrV1)(unsafe.Pointer(&(*unix.TpacketBlockDesc)(unsafe.Pointer(&block[0])).Hdr))
+func blockHeader(block []byte) *unix.TpacketHdrV1 {
+	return (*unix.TpacketHdrV1)(unsafe.Pointer(&(*unix.TpacketBlockDesc)(unsafe.Pointer(&block[0])).Hdr))
 }
 
-func (c *Capture) ready() bool {
-	_, header := c.block()
-	return atomic.LoadUint32(&header.Block_status)&unix.TP_STATUS_USER != 0
+// pump moves blocks from the ring to the buffer, until ctx ends or the socket fails.
+func (c *Capture) pump(ctx context.Context) error {
+	raw, err := c.conn.SyscallConn()
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() { _ = c.conn.SetReadDeadline(time.Now()) })() // fails only if it is closed
+
+	for at := 0; ; at = (at + blockSize) % len(c.ring) {
+		block := c.ring[at:][:blockSize]
+		header := blockHeader(block)
+		retired := func(uintptr) bool { return atomic.LoadUint32(&header.Block_status)&unix.TP_STATUS_USER != 0 }
+		if err := raw.Read(retired); err != nil {
+			return err
+		}
+		if err := c.room.Acquire(ctx, int64(header.Blk_len)); err != nil {
+			return err
+		}
+		c.buffer <- bytes.Clone(block[:header.Blk_len])
+		atomic.StoreUint32(&header.Block_status, unix.TP_STATUS_KERNEL)
+	}
 }
 
 // maxClockStep is the largest change of the wall clock that is ignored.
 const maxClockStep = 20 * time.Millisecond
 
-// Read passes on packets until ctx ends. It calls lost before it passes on any packet that follows a lost one, or whose
-// time cannot be compared with earlier times.
-func (c *Capture) Read(ctx context.Context, packet func(at time.Time, ip []byte), lost func(why string)) (err error) {
-	defer context.AfterFunc(ctx, func() { _ = c.conn.SetReadDeadline(time.Now()) })() // fails only if it is closed
-	for err == nil && ctx.Err() == nil {
-		err = c.readBlock(packet, lost)
+// Read passes on packets until ctx ends, and then drains the rest. It calls lost before it passes on any packet that
+// follows a lost one, or whose time cannot be compared with earlier times.
+func (c *Capture) Read(ctx context.Context, packet func(at time.Time, ip []byte), lost func(why string)) error {
+	for ctx.Err() == nil {
+		if err := c.readBlock(ctx, packet, lost); err != nil {
+			return err
+		}
 	}
-	if ctx.Err() != nil {
-		return nil //nolint:nilerr // the deadline above has caused the error
-	}
-	return err
+	return c.Drain(packet, lost)
 }
 
 // Drain is like Read, but returns as soon as it has passed on every packet that was captured before the call.
 func (c *Capture) Drain(packet func(at time.Time, ip []byte), lost func(why string)) error {
 	err := c.count(lost)
 	for before := c.captured; err == nil && c.passed < before; {
-		err = c.readBlock(packet, lost)
+		err = c.readBlock(context.Background(), packet, lost)
 	}
 	return err
 }
@@ -171,16 +210,23 @@ func (c *Capture) count(lost func(why string)) error {
 	return nil
 }
 
-// readBlock waits for the next block, and passes on its packets.
-func (c *Capture) readBlock(packet func(at time.Time, ip []byte), lost func(why string)) error {
-	raw, err := c.conn.SyscallConn()
-	if err == nil {
-		err = raw.Read(func(uintptr) bool { return c.ready() })
+// readBlock passes on the packets of the next block, unless ctx ends before there is one.
+func (c *Capture) readBlock(ctx context.Context, packet func(at time.Time, ip []byte), lost func(why string)) error {
+	var block []byte
+	select {
+	case <-ctx.Done():
+		return nil
+	case block = <-c.buffer:
 	}
-	if err = errors.Join(err, c.count(lost)); err != nil {
+	if block == nil {
+		return c.err
+	}
+	c.room.Release(int64(len(block)))
+	if err := c.count(lost); err != nil {
 		return err
 	}
-	block, header := c.block()
+
+	header := blockHeader(block)
 	for at, left := header.Offset_to_first_pkt, header.Num_pkts; left > 0; left-- {
 		p := (*unix.Tpacket3Hdr)(unsafe.Pointer(&block[at]))
 		if p.Snaplen < p.Len {
@@ -190,8 +236,6 @@ func (c *Capture) readBlock(packet func(at time.Time, ip []byte), lost func(why 
 		at += p.Next_offset
 		c.passed++
 	}
-	atomic.StoreUint32(&header.Block_status, unix.TP_STATUS_KERNEL)
-	c.next = (c.next + 1) % (len(c.ring) / blockSize)
 	return nil
 }
 
@@ -206,6 +250,11 @@ func clockStep() func() time.Duration {
 
 // Close ends the capture.
 func (c *Capture) Close() (err error) {
+	if c.stop != nil {
+		c.stop()
+		for range c.buffer { // pump must have left the ring
+		}
+	}
 	if c.ring != nil {
 		err = unix.Munmap(c.ring)
 	}

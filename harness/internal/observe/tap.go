@@ -72,6 +72,12 @@ func (t *tap) Record(from string, m history.Message) {
 
 func (t *tap) Lost(why string) {
 	t.about.Lost = why
+	t.about.WholeFrom = 0
+	t.record.Note(history.FTap, Encode(t.about))
+}
+
+func (t *tap) Whole(term uint64) {
+	t.about.WholeFrom = term
 	t.record.Note(history.FTap, Encode(t.about))
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -21,14 +22,15 @@ const (
 	earlyOverhead = 1 << 10
 	// linger is how long a connection is kept after its end, for segments that were overtaken.
 	linger = 2 * time.Second
-	// synLifetime is longer than Linux retries to connect.
+	// synLifetime is longer than Linux retries to connect, or waits between two retransmissions.
 	synLifetime = 3 * time.Minute
 )
 
 // Sink receives what an [Assembler] finds.
 type Sink interface {
 	Message(m Message)
-	// Lost reports that some messages may be missing from now on.
+	// Lost reports that some messages up to now may be missing. It is repeated for each segment that cannot be decoded
+	// because of an earlier loss.
 	Lost(why string)
 }
 
@@ -43,6 +45,9 @@ type Assembler struct {
 	conns map[connID]*conn
 	held  int
 	swept time.Time
+	// ignored has the time of the latest packet of each connection that has ended, or does not carry Raft.
+	ignored map[connID]time.Time
+	lostAt  time.Time // no packet after it was lost; zero if none was
 }
 
 // ProtocolOf returns the protocol of a target.
@@ -55,7 +60,10 @@ func ProtocolOf(w target.RaftWire) Protocol {
 
 // NewAssembler returns an assembler for nodes with the given addresses. The caller must call [Assembler.Close].
 func NewAssembler(nodes []netip.Addr, port uint16, p Protocol, sink Sink) *Assembler {
-	a := &Assembler{nodes: map[netip.Addr]int{}, port: port, protocol: p, sink: sink, conns: map[connID]*conn{}}
+	a := &Assembler{
+		nodes: map[netip.Addr]int{}, port: port, protocol: p, sink: sink,
+		conns: map[connID]*conn{}, ignored: map[connID]time.Time{},
+	}
 	for i, addr := range nodes {
 		a.nodes[addr] = i
 	}
@@ -128,6 +136,24 @@ func parsePacket(ip []byte) (p tcpPacket, ok bool) {
 	}, true
 }
 
+// Missed reports that some packets up to now may be missing.
+func (a *Assembler) Missed(why string) {
+	a.lostAt = time.Now()
+	a.sink.Lost(why)
+}
+
+// brokenConnection is the loss of a segment that follows a hole, or whose connection's beginning is missing.
+const brokenConnection = "a connection cannot be read after the loss"
+
+// stray takes a packet of a connection that is not being followed. After a loss, it may carry Raft.
+func (a *Assembler) stray(id connID, at time.Time, p tcpPacket) {
+	if _, ok := a.ignored[id]; ok {
+		a.ignored[id] = at
+	} else if len(p.data) > 0 && !a.lostAt.IsZero() {
+		a.sink.Lost(brokenConnection)
+	}
+}
+
 // Packet takes an IPv4 packet that was sent at the given time. It keeps no reference to it.
 func (a *Assembler) Packet(at time.Time, ip []byte) {
 	p, ok := parsePacket(ip)
@@ -149,6 +175,7 @@ func (a *Assembler) Packet(at time.Time, ip []byte) {
 		c = a.open(id)
 	}
 	if c == nil {
+		a.stray(id, at, p)
 		return
 	}
 	h := &c.server
@@ -159,7 +186,18 @@ func (a *Assembler) Packet(at time.Time, ip []byte) {
 	if p.flags&flagSYN != 0 && h.stream == nil && (h.opened.IsZero() || h.isn != p.seq) {
 		h.opened, h.isn, h.next = at, p.seq, p.seq+1
 	}
-	if len(p.data) == 0 || p.flags&(flagSYN|flagRST) != 0 || h.opened.IsZero() {
+	if len(p.data) == 0 || p.flags&(flagSYN|flagRST) != 0 {
+		return
+	}
+
+	// Without a loss, a missing segment has yet to be sent, and the receiver waits for it too.
+	mayHaveHole := !c.client.opened.After(a.lostAt)
+	if mayHaveHole && (h.opened.IsZero() || h.ahead(p.segment) > 0) {
+		a.drop(id)
+		a.sink.Lost(brokenConnection)
+		return
+	}
+	if h.opened.IsZero() {
 		return
 	}
 	if h.stream == nil {
@@ -175,19 +213,28 @@ func (a *Assembler) Packet(at time.Time, ip []byte) {
 	if err == nil && a.held > maxHeld {
 		err = errors.New("too much of it is incomplete")
 	}
-	if err != nil {
-		a.drop(id)
-		if !errors.Is(err, errNotRaft) {
-			a.sink.Lost(fmt.Sprintf("a connection could not be read: %v", err))
-		}
+	if err == nil {
+		return
+	}
+
+	a.drop(id)
+	switch {
+	case !errors.Is(err, errNotRaft):
+		a.Missed(fmt.Sprintf("a connection could not be read: %v", err))
+	case mayHaveHole && !byClient: // the request that tells the protocol may be lost
+		a.sink.Lost(brokenConnection)
+	default:
+		a.ignored[id] = at
 	}
 }
 
+// ahead returns the number of bytes that are missing before a segment. It is negative for one that repeats bytes.
+func (h *half) ahead(s segment) int { return int(int32(s.seq - h.next)) }
+
 // take feeds a segment to the decoder, with the early ones that follow it, or keeps it until its turn.
 func (h *half) take(s segment) error {
-	ahead := func(s segment) int { return int(int32(s.seq - h.next)) }
-	if ahead(s) > 0 {
-		i, found := slices.BinarySearchFunc(h.early, s, func(a, b segment) int { return ahead(a) - ahead(b) })
+	if h.ahead(s) > 0 {
+		i, found := slices.BinarySearchFunc(h.early, s, func(a, b segment) int { return h.ahead(a) - h.ahead(b) })
 		if !found || len(h.early[i].data) < len(s.data) {
 			h.early = slices.Insert(h.early, i, segment{s.seq, bytes.Clone(s.data)})
 			h.earlyBytes += len(s.data) + earlyOverhead
@@ -195,13 +242,13 @@ func (h *half) take(s segment) error {
 		return nil
 	}
 	for {
-		if seen := -ahead(s); seen < len(s.data) {
+		if seen := -h.ahead(s); seen < len(s.data) {
 			h.next += uint32(len(s.data) - seen)
 			if err := h.stream.feed(s.data[seen:]); err != nil {
 				return err
 			}
 		}
-		if len(h.early) == 0 || ahead(h.early[0]) > 0 {
+		if len(h.early) == 0 || h.ahead(h.early[0]) > 0 {
 			return nil
 		}
 		s, h.early[0], h.early = h.early[0], segment{}, h.early[1:]
@@ -212,6 +259,7 @@ func (h *half) take(s segment) error {
 // open begins to follow a connection, in place of an earlier one between the same ports.
 func (a *Assembler) open(id connID) *conn {
 	a.drop(id)
+	delete(a.ignored, id)
 	if len(a.conns) >= maxConns {
 		a.evict()
 	}
@@ -232,7 +280,7 @@ func (a *Assembler) evict() {
 	}
 	a.drop(oldestID)
 	if !oldest.ended() {
-		a.sink.Lost(fmt.Sprintf("more than %d connections were open", maxConns))
+		a.Missed(fmt.Sprintf("more than %d connections were open", maxConns))
 	}
 }
 
@@ -244,8 +292,12 @@ func (a *Assembler) sweep(now time.Time) {
 	for id, c := range a.conns {
 		if idle := now.Sub(c.last); c.ended() && idle > linger || c.server.opened.IsZero() && idle > synLifetime {
 			a.drop(id)
+			if c.ended() { // a peer that has not heard of the end keeps retransmitting
+				a.ignored[id] = now
+			}
 		}
 	}
+	maps.DeleteFunc(a.ignored, func(_ connID, last time.Time) bool { return now.Sub(last) > synLifetime })
 }
 
 func (a *Assembler) drop(id connID) {

@@ -300,3 +300,36 @@ func BenchmarkAppend(b *testing.B) {
 		})
 	}
 }
+
+func TestTrafficAfterALoss(t *testing.T) {
+	vote := append([]byte("r"), rpc(rpcRequestVote, map[string]any{"Term": 2})...)
+	nothing := func(*link) {}
+	for name, tt := range map[string]struct {
+		before, after func(*link)
+		broken        int // segments
+	}{
+		"an intact connection": {nothing, func(l *link) { l.write(client, vote) }, 0},
+		"a hole":               {nothing, func(l *link) { l.seq[client]++; l.write(client, vote); l.write(client, vote) }, 2},
+		"a missing SYN":        {nothing, func(l *link) { l.port++; l.write(client, vote) }, 1},
+		"a missing request":    {nothing, func(l *link) { l.write(server, vote); l.write(server, vote) }, 2},
+		"another protocol":     {func(l *link) { l.write(client, []byte("xx")) }, func(l *link) { l.write(client, vote) }, 0},
+		"a retransmission after the end": {func(l *link) { l.segment(server, 0, flagRST, nil) }, func(l *link) {
+			l.now = l.now.Add(2 * linger)
+			l.write(client, vote)
+		}, 0},
+		"an early segment of a later connection": {nothing, func(l *link) {
+			l.now = time.Now().Add(time.Hour)
+			l.connect(7)
+			l.seq[client]++
+			l.write(client, vote)
+		}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLink(t, Hashicorp("r"))
+			tt.before(l)
+			l.Missed("a full ring")
+			tt.after(l)
+			require.Equal(t, append([]string{"a full ring"}, slices.Repeat([]string{brokenConnection}, tt.broken)...), l.lost)
+		})
+	}
+}
