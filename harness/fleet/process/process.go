@@ -255,7 +255,7 @@ func (p *Node) Pause(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(p.await(ctx, true), awaitNone(ctx, strays, status.running))
+	return errors.Join(p.await(ctx, halt), awaitNone(ctx, strays, status.running))
 }
 
 // Resume implements [node.Node] by SIGCONT.
@@ -268,16 +268,19 @@ func (p *Node) Resume(ctx context.Context) error {
 	if _, err := p.tree(p.cmd).signal(syscall.SIGCONT); err != nil {
 		return err
 	}
-	return p.await(ctx, false)
+	return p.await(ctx, func(pid int) (bool, error) {
+		stopped, err := isStopped(pid)
+		return !stopped, err
+	})
 }
 
-// await waits until the process is seen to be stopped, or running.
-func (p *Node) await(ctx context.Context, stopped bool) error {
+// await waits until the process is seen to have reacted to a signal.
+func (p *Node) await(ctx context.Context, reacted func(pid int) (bool, error)) error {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
 	for {
-		is, err := isStopped(p.cmd.Process.Pid)
-		if err == nil && is == stopped {
+		done, err := reacted(p.cmd.Process.Pid)
+		if err == nil && done {
 			return nil
 		}
 		select {

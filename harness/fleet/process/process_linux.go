@@ -110,6 +110,35 @@ func isStopped(pid int) (bool, error) {
 	return s.state == 'T', err
 }
 
+// halt sends SIGSTOP to each thread of a process, and reports whether none of them can run any more.
+//
+// A thread that is blocked in the kernel never shows as stopped, but it stops before its call returns. It may wait for
+// a stalled disk, or in vfork for a child that the same signal has stopped; sunder's own nodes call vfork as they
+// start. A signal for the whole process usually goes to the first thread, and if that is blocked, the others run on.
+func halt(pid int) (halted bool, err error) {
+	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	if err != nil {
+		return false, err
+	}
+	var alive, running bool
+	for _, thread := range threads {
+		id, err := strconv.Atoi(thread.Name())
+		if err != nil {
+			return false, err
+		}
+		if err := unix.Tgkill(pid, id, unix.SIGSTOP); err != nil {
+			return false, fmt.Errorf("stop thread %d: %w", id, err)
+		}
+		s, err := statusOf(id)
+		if err != nil {
+			return false, err
+		}
+		alive = alive || s.alive()
+		running = running || s.running()
+	}
+	return alive && !running, nil
+}
+
 func statusOf(pid int) (status, error) {
 	s := status{pid: pid}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

@@ -43,6 +43,9 @@ func isStopped(pid int) (bool, error) {
 	return strings.HasPrefix(strings.TrimSpace(string(state)), "T"), err
 }
 
+// halt reports whether a process that was sent SIGSTOP can no longer run.
+func halt(pid int) (bool, error) { return isStopped(pid) }
+
 // processes returns the process table.
 func processes() (table []status, err error) {
 	rows, err := exec.Command("ps", "-A", "-o", "pid=", "-o", "ppid=", "-o", "pgid=", "-o", "state=").Output()
