@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/features"
@@ -38,12 +39,14 @@ func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed fun
 		return
 	}
 
+	stuck := len(result.Unanswered) > 0 && len(members) == size
+	result.EndedLoad = stuck && time.Since(env.Ledger.Began) < t.TimeLimit
 	env.Record.Note(history.FProbe, observe.Encode(result))
 	if len(result.Unanswered) == 0 {
 		return
 	}
 	env.Observer.RecordLiveHang(ctx, env.Cluster, members, t.Dir)
-	if len(members) == size {
+	if stuck {
 		p.status.stuck.Store(true)
 		env.EndLoad()
 	}

@@ -227,3 +227,13 @@ func TestAMemberThatAwaitsItsRemovalIsNotProbed(t *testing.T) {
 		require.Contains(t, r.Why, "answered 2 probes")
 	})
 }
+
+func TestAFailedProbeShortensTheLoad(t *testing.T) {
+	for limit, shortened := range map[time.Duration]bool{5 * time.Second: false, time.Hour: true} {
+		synctest.Test(t, func(t *testing.T) {
+			h, r := runWedging(t, wedging{flaw: at("cas", hang)}, "watch", func(o *testOptions) { o.timeLimit = limit })
+			require.Equal(t, checking.Invalid, r.Verdict, r.Why)
+			require.Equal(t, shortened, h.Notes().Shortened() != "", limit)
+		})
+	}
+}

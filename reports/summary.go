@@ -46,7 +46,7 @@ type Summary struct {
 	Remedy string          `json:"remedy,omitempty"`
 	// CutShort says that the run was interrupted or killed, whatever its verdict. An error or --fail-fast does not count.
 	CutShort bool `json:"cut_short,omitempty"`
-	// Shortened says why the load ended before its time limit, if the memory limit ended it.
+	// Shortened says why the load ended before its time limit, if the memory limit or a failed probe ended it.
 	Shortened string `json:"shortened,omitempty"`
 	// Exits lists servers that exited by themselves, whatever the verdict, unless a finding accounts for the exit.
 	Exits []liveness.Exit `json:"exits,omitempty"`

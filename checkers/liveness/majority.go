@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -85,16 +87,70 @@ func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok
 
 	s = stall{interval: gap, nodes: p.survivors, proof: j.unansweredCalls(first.Index(), last.Index())}
 	s.variant = "majority-cannot-write"
+	timedOut := func(c history.Call) bool {
+		return c.Kind() == history.Info && j.returned(c)-c.Begin() >= j.notes.Test.OpTimeout/2
+	}
+	s.slow = slices.ContainsFunc(tried, timedOut) && j.keptCommitting(p.survivors, gap)
 	failure := "committed nothing"
-	if j.leaderless(p.survivors, gap) {
+	switch {
+	case s.slow:
+		failure = "acknowledged nothing"
+	case j.leaderless(p.survivors, gap):
 		s.variant = "majority-has-no-leader"
 		failure = "elected no leader"
 	}
 	s.why = fmt.Sprintf("a healthy majority does not serve: for %s from %s on, with %s down or cut off, %s %s, "+
 		"and none of %s succeeded (the limit is %s)", prose.Seconds(gap.to-gap.from), prose.Seconds(gap.from),
 		quotedList(p.out), quotedList(p.survivors), failure, prose.Count(len(tried), "write"), bound)
-	s.doubt = j.doubt(p.survivors, gap, j.electionRounds())
+	s.doubt = cmp.Or(j.doubt(p.survivors, gap, j.electionRounds()), j.votersDoubt(gap))
+	if s.slow {
+		s.doubt = "their state kept changing, so they may only be slow: raise --op-timeout"
+	}
 	return s, true
+}
+
+// votersDoubt says why a majority of the members may not have been one of the voters, or returns "".
+func (j *stallJudge) votersDoubt(during interval) string {
+	w, _ := j.excuses.Find(excuse.UnreportedVoters, excuse.AnyNode, during.from, during.from)
+	return w.Cause
+}
+
+// keptCommitting reports whether the survivors' state changed often enough in a gap between two acknowledged writes.
+// A change shows in two reads of a key at one member, or in two statuses of one leader.
+func (j *stallJudge) keptCommitting(survivors []string, gap interval) bool {
+	changes := []time.Duration{gap.from, gap.to}
+	type register struct{ node, key string }
+	values := map[register]history.Value{}
+	for c := range j.h.Calls() {
+		inGap := c.Begin() >= gap.from && c.End() <= gap.to
+		if !inGap || c.Kind() != history.OK || c.F() != "read" || !slices.Contains(survivors, c.Node()) {
+			continue
+		}
+		r := register{c.Node(), c.Key()}
+		if before, ok := values[r]; ok && !bytes.Equal(before.Text(), c.Answer().Text()) {
+			changes = append(changes, c.End())
+		}
+		values[r] = c.Answer()
+	}
+
+	statuses := map[string]history.Status{}
+	for _, s := range j.notes.Statuses {
+		if s.At < gap.from || s.At > gap.to || s.What.Role != "leader" || !slices.Contains(survivors, s.Node) {
+			continue
+		}
+		if before, ok := statuses[s.Node]; ok && before.Term == s.What.Term && before.Applied < s.What.Applied {
+			changes = append(changes, s.At)
+		}
+		statuses[s.Node] = s.What
+	}
+
+	slices.Sort(changes)
+	for i := 1; i < len(changes); i++ {
+		if changes[i]-changes[i-1] >= j.serveWithin() {
+			return false
+		}
+	}
+	return true
 }
 
 // returned returns when a client stopped waiting for a call, even if its outcome is indeterminate.

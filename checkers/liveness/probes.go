@@ -16,12 +16,20 @@ import (
 func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (stalls []stall) {
 	for _, p := range j.notes.Probes {
 		during := interval{p.At - p.What.Took, p.At}
-		explained := slices.ContainsFunc(outages, func(s stall) bool { return s.from < during.to && during.from < s.to })
-		if len(p.What.Unanswered) == 0 || explained || j.lackedQuorum(p, during) {
+		explains := func(s stall) bool { return !s.slow && s.from < during.to && during.from < s.to }
+		if len(p.What.Unanswered) == 0 || slices.ContainsFunc(outages, explains) {
 			continue
 		}
+		mayLackQuorum := j.mayLackQuorum(p, during)
+		if mayLackQuorum && j.excuses.QuorumUncertain(p.Index, p.What.Members, during.from, during.to, j.needsQuorum) {
+			continue
+		}
+
 		healthy := slices.IndexFunc(periods, func(h healthyPeriod) bool { return h.covers(during, p.What.Members) })
 		s := j.failedProbe(p, during)
+		if mayLackQuorum {
+			s.doubt = cmp.Or(s.doubt, j.votersDoubt(during))
+		}
 		if healthy < 0 {
 			s.doubt = "the history does not show that these members were free of faults"
 		}
@@ -30,14 +38,13 @@ func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (sta
 	return stalls
 }
 
-// lackedQuorum reports whether the members of a probe may have needed the others. They did not if they kept committing.
-func (j *stallJudge) lackedQuorum(p history.Said[history.Probe], during interval) bool {
+// mayLackQuorum reports whether the members of a probe may have needed others. They did not if they kept committing.
+func (j *stallJudge) mayLackQuorum(p history.Said[history.Probe], during interval) bool {
 	someOut := len(p.What.Members) < len(j.notes.MembersAt(p.At))
 	committed := slices.ContainsFunc(p.What.Members, func(node string) bool {
 		return j.writes().KeptAnswering(node, during.from, during.to)
 	})
-	return someOut && !committed &&
-		j.excuses.QuorumUncertain(p.Index, p.What.Members, during.from, during.to, j.needsQuorum)
+	return someOut && !committed
 }
 
 // covers reports whether some members had to serve throughout an interval.

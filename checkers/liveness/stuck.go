@@ -22,6 +22,8 @@ type stall struct {
 	nodes        []string
 	proof        []checking.Evidence
 	doubt        string
+	// slow says that the members may have answered after the clients' timeout. A probe waits longer, and so decides.
+	slow bool
 }
 
 // stallJudge looks for the stalls of one run.
@@ -123,14 +125,21 @@ func (j *stallJudge) blockedAt(nodes []string) string {
 // withCoverage adds to a valid result what was tested. served is the number of healthy periods with a minority out in
 // which the others committed a write.
 func (j *stallJudge) withCoverage(r checking.Result, served int) checking.Result {
-	answered := 0
+	var answered, incomplete int
 	for _, p := range j.notes.Probes {
-		if len(p.What.Unanswered) == 0 {
+		switch {
+		case len(p.What.Unanswered) > 0:
+		case p.What.Unasked > 0:
+			incomplete++
+		default:
 			answered++
 		}
 	}
 	if answered > 0 {
 		r.Why += fmt.Sprintf("; the members answered %s", prose.Count(answered, "probe"))
+	}
+	if incomplete > 0 {
+		r.Why += fmt.Sprintf("; %s lacked a free client for some calls", prose.Count(incomplete, "probe"))
 	}
 	if served > 0 {
 		r.Why += fmt.Sprintf("; a majority served without the others %s", prose.Times(served))

@@ -3,6 +3,7 @@ package liveness
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,6 +23,9 @@ type stuckRun struct {
 	more      []history.Event
 	noPromise bool
 	election  time.Duration
+	// changesVoters sets that trait, and value returns what reads see in some second.
+	changesVoters bool
+	value         func(second int) int
 }
 
 func note[T any](second int, f, node string, value T) history.Event {
@@ -39,6 +43,7 @@ func (s stuckRun) check(t *testing.T) checking.Result {
 			Version: 1, Nodes: nodes, Checkers: []string{"recovery"}, Operations: []string{"read", "write"},
 			Reads: []string{"read"}, RecoverWithin: 10 * time.Second, OpTimeout: 800 * time.Millisecond,
 			MajorityServes: !s.noPromise, Timing: &history.Timing{Election: s.election},
+			Traits: map[history.Trait]bool{history.ChangesVoters: s.changesVoters},
 		}),
 		note(0, history.FPhase, "", history.PhaseLoad),
 		note(1, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"}),
@@ -50,9 +55,13 @@ func (s stuckRun) check(t *testing.T) checking.Result {
 		note(63, history.FPhase, "", history.PhaseEnd),
 	}
 	for second := range 60 {
+		value := "1"
+		if s.value != nil {
+			value = strconv.Itoa(s.value(second))
+		}
 		for _, node := range nodes {
 			start := 1000*second + 100
-			for _, c := range []checktest.Call{checktest.Read("k", "1", start, start+10), checktest.Write("k", 1, start, start+10)} {
+			for _, c := range []checktest.Call{checktest.Read("k", value, start, start+10), checktest.Write("k", 1, start, start+10)} {
 				if !s.answers(node, c.F, second) {
 					c.End = start + 800
 					c = checktest.Failed(c)
@@ -103,6 +112,23 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 		}
 		return events
 	}
+	onlyReads := func(_, f string, second int) bool { return f == "read" || second < 15 || second >= 35 }
+	applying := func(until int, term func(second int) uint64) []history.Event {
+		events := with()
+		for second := 16; second < until; second++ {
+			status := history.Status{Role: "leader", Term: term(second), Applied: uint64(second)}
+			events = append(events, note(second, history.FStatus, "n2", status))
+		}
+		return events
+	}
+	oneTerm := func(int) uint64 { return 2 }
+	voters := func(nodes ...string) history.Event {
+		return note(5, history.FVoters, "n1", history.Members{Nodes: nodes})
+	}
+	failedProbe := note(32, history.FProbe, "", history.Probe{
+		Members: []string{"n2", "n3"}, Took: 12 * time.Second,
+		Unanswered: []history.Unanswered{{Node: "n2", F: "write", Calls: 11, For: 11 * time.Second, Err: "timeout"}},
+	})
 	oneWay := []history.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}
 	erased := checktest.FaultEvents(1, time.Second, 2*time.Second, history.Impact{Down: []string{"n2"}, Erased: []string{"n2"}})
 
@@ -136,6 +162,33 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 			stuckRun{answers: outage(20), more: with(waits("n1", 1), waits("n2", 0), waits("n3", 0))}, checking.Invalid, "",
 		},
 		"a survivor has lost its disk": {stuckRun{answers: outage(20), more: with(erased...)}, checking.Unknown, "had lost data"},
+		"reads show late commits": {
+			stuckRun{answers: onlyReads, more: killed, value: func(second int) int { return second }}, checking.Unknown, "raise --op-timeout",
+		},
+		"reads show one late commit": {
+			stuckRun{answers: onlyReads, more: killed, value: func(second int) int { return min(second, 17) }}, checking.Invalid, "",
+		},
+		"the leader keeps applying": {stuckRun{answers: outage(20), more: applying(35, oneTerm)}, checking.Unknown, "raise --op-timeout"},
+		"the leader stops applying": {stuckRun{answers: outage(20), more: applying(20, oneTerm)}, checking.Invalid, ""},
+		"only new terms add entries": {
+			stuckRun{answers: outage(20), more: applying(35, func(second int) uint64 { return uint64(second) })}, checking.Invalid, "",
+		},
+		"it applies, but fails a probe": {
+			stuckRun{answers: outage(20), more: append(applying(35, oneTerm), failedProbe)}, checking.Invalid, "n2 answered no write",
+		},
+		"the server reports that all vote": {
+			stuckRun{answers: outage(20), changesVoters: true, more: with(voters("n1", "n2", "n3"))}, checking.Invalid, "",
+		},
+		"the server reports that a survivor does not vote": {
+			stuckRun{answers: outage(20), changesVoters: true, more: with(voters("n1", "n2"), failedProbe)}, checking.Valid, "",
+		},
+		"the server reports no voters": {
+			stuckRun{answers: outage(20), changesVoters: true, more: with(failedProbe)}, checking.Unknown, "had not reported them",
+		},
+		"an incomplete probe": {
+			stuckRun{answers: outage(0), more: with(note(50, history.FProbe, "", history.Probe{Members: n1, Unasked: 1}))},
+			checking.Valid, "1 probe lacked a free client",
+		},
 		"a survivor has no vote": {
 			stuckRun{answers: outage(20), more: with(note(5, history.FVoters, "n1", history.Members{Nodes: []string{"n1", "n2"}}))},
 			checking.Valid, "",

@@ -174,7 +174,7 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	case possible+v.superseded(b, abstained, claim) >= quorum:
 		v.excuses.Count(excuse.SupersededVote, claim.Index)
 		return nil
-	case v.excuses.Excuses(claim.Index, claim.Node, claim.At, claim.At, excuse.UnknownVoters):
+	case v.excuses.Excuses(claim.Index, claim.Node, v.beforeCandidacy(claim), claim.At, excuse.UnknownVoters):
 		return nil
 	}
 	why := fmt.Sprintf("%s won term %d, which takes %s, but %s stored none for it", prose.Quote(claim.Node), term,

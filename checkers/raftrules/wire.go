@@ -9,6 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -105,7 +106,7 @@ func (r *raftRules) coverage() string {
 	case !t.Syncs:
 		why += "; syncs were not checked, because the run has no simulated disks"
 	}
-	if !t.AllVote {
+	if r.excuses.Covers(excuse.UnknownVoters, excuse.AnyNode, history.Never, history.Never) {
 		why += "; quorums were not checked, because the voters are not known"
 	}
 	if r.loss != nil {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -22,15 +23,24 @@ type RuledOut struct {
 // String returns a sentence.
 func (r RuledOut) String() string { return fmt.Sprintf("No %s: %s.", r.Faults, r.Why) }
 
-// Shortened returns a clause that says when the memory limit ended the load, or "" if it did not.
+// Shortened returns a clause that says when the memory limit or a failed probe ended the load, or "" if neither did.
 func (n *Notes) Shortened() string {
+	var cause string
 	load, loaded := n.Phase(PhaseLoad)
-	if !loaded || n.Machine == nil || n.Machine.MemoryLimit == 0 {
+	switch {
+	case !loaded:
+		return ""
+	case n.ranOutOfMemory():
+		cause = fmt.Sprintf("checking more would take over %d MiB (--check-memory)", n.Machine.MemoryLimit>>20)
+	case slices.ContainsFunc(n.Probes, func(p Said[Probe]) bool { return p.What.EndedLoad }):
+		cause = "the members failed a probe"
+	default:
 		return ""
 	}
-	return fmt.Sprintf("the load ended early, after %v, because checking more would take over %d MiB (--check-memory)",
-		(load.To - load.From).Round(time.Second), n.Machine.MemoryLimit>>20)
+	return fmt.Sprintf("the load ended early, after %v, because %s", (load.To - load.From).Round(time.Second), cause)
 }
+
+func (n *Notes) ranOutOfMemory() bool { return n.Machine != nil && n.Machine.MemoryLimit != 0 }
 
 // Omissions says what the run did not do and why, in one sentence each: the rest of a shortened load, the planned
 // failovers that were not completed, and the kinds of fault that were ruled out.
@@ -40,8 +50,10 @@ func (n *Notes) Omissions() (sentences []string) {
 	}
 
 	if why := n.Shortened(); why != "" {
-		sentences = append(sentences, "No full-length test: "+why+
-			" (the least of --check-memory, two thirds of GOMEMLIMIT, and half of the machine or container).")
+		if n.ranOutOfMemory() {
+			why += " (the least of --check-memory, two thirds of GOMEMLIMIT, and half of the machine or container)"
+		}
+		sentences = append(sentences, "No full-length test: "+why+".")
 	}
 	completed := n.LeaderFailures()
 	for _, planned := range n.Test.Failovers {

@@ -19,6 +19,10 @@ type Probe struct {
 	Took    time.Duration `json:"took_ns"` // how long the probe lasted
 	// Unanswered is empty unless some kind of call got no answer in the time that a cluster has to recover.
 	Unanswered []Unanswered `json:"unanswered,omitempty"`
+	// Unasked counts the calls that the probe left out, because no client was free to make them.
+	Unasked int `json:"unasked,omitempty"`
+	// EndedLoad says that the probe failed, and ended the load before its time limit. In Go, see [Notes.Shortened].
+	EndedLoad bool `json:"ended_load,omitempty"`
 }
 
 // Unanswered describes the calls of one kind that a member neither served nor refused.

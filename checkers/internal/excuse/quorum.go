@@ -26,26 +26,35 @@ var (
 		Event:    "the settings let the server change its voters",
 		Anomaly:  "an election or a commit lacks a majority of the launched nodes",
 		Node:     "any",
-		Period:   "the whole run",
+		Period:   "until it reports that all nodes vote, if that stays so to the end; otherwise the whole run",
 		Why:      "The size of a quorum is not known.",
 	})
 	MissingVoter = rule(Rule{
 		Name: "missing-voter", windows: changedVoters,
 		Checkers: []string{"wire"},
-		Event:    "a member is replaced, is stopped gracefully, or loses its vote",
+		Event:    "a member is replaced or stopped gracefully, or the settings let the server change its voters",
 		Anomaly:  "exactly half of the members elect a leader or commit an entry",
 		Node:     "any",
-		Period:   "the rest of the run; all of it if the server changed the voters by itself",
+		Period:   "the rest of the run; with those settings, all of it",
 		Why:      "Half of the members are a majority while one is not a voter.",
 	})
 	UncertainQuorum = rule(Rule{
 		Name:     "uncertain-quorum",
 		Checkers: []string{"recovery"},
-		Event:    "the members or voters change, or the settings let the server change its voters",
+		Event:    "the members or the reported voters change",
 		Anomaly:  "the survivors of a fault do not serve, and lack a majority of the old or the new list",
 		Node:     "any",
-		Period:   "until a survivor acknowledges a later write; with those settings, the whole run",
+		Period:   "until a survivor acknowledges a later write",
 		Why:      "A member may not know yet that the change is committed.",
+	})
+	UnreportedVoters = rule(Rule{
+		Name: "unreported-voters", Effect: Undecided, windows: unreportedVoters,
+		Checkers: []string{"recovery"},
+		Event:    "the settings let the server change its voters",
+		Anomaly:  "the survivors of a fault do not serve",
+		Node:     "any",
+		Period:   "until the server first reports its voters",
+		Why:      "The survivors may not be a majority of the voters.",
 	})
 	TapLoss = rule(Rule{
 		Name:     "tap-loss",
@@ -84,7 +93,7 @@ func (l *Ledger) QuorumUncertain(
 		}
 		return 2*present <= len(voters)
 	}
-	uncertain := l.notes.Test.Has(history.ChangesVoters)
+	uncertain := false
 	for _, changes := range [][]history.Said[history.Members]{l.notes.Memberships, l.notes.Voters} {
 		uncertain = uncertain || slices.ContainsFunc(l.configurations(changes, settled, to), lacksMajority)
 	}
@@ -108,10 +117,28 @@ func (l *Ledger) configurations(changes []history.Said[history.Members], from, t
 	return all
 }
 
+// unknownVoters needs a finished run to trust the reports, because a change is reported only after it took effect.
 func unknownVoters(l *Ledger) []Window {
-	taps := l.notes.Taps
+	reports, taps := l.notes.Voters, l.notes.Taps
+	allVote := func(r history.Said[history.Members]) bool { return len(r.What.Nodes) == len(l.notes.MembersAt(-1)) }
+	someLack := func(r history.Said[history.Members]) bool { return !allVote(r) }
+	_, finished := l.notes.Phase(history.PhaseEnd)
+	if i := slices.IndexFunc(reports, allVote); finished && i >= 0 && !slices.ContainsFunc(reports[i:], someLack) {
+		return []Window{{To: reports[i].At}}
+	}
 	return wholeRunIf(l.notes.Test == nil || l.notes.Test.Has(history.ChangesVoters) ||
 		len(taps) > 0 && taps[0].What.Off == "" && !taps[0].What.AllVote)
+}
+
+func unreportedVoters(l *Ledger) []Window {
+	if !l.notes.Test.Has(history.ChangesVoters) {
+		return nil
+	}
+	w := Window{To: history.Never, Cause: "the server may have changed its voters, and had not reported them"}
+	if len(l.notes.Voters) > 0 {
+		w.To = l.notes.Voters[0].At
+	}
+	return []Window{w}
 }
 
 // TapMissed decides [TapLoss] for the message with some index, and counts it. The question is whether the tap may have
@@ -142,7 +169,7 @@ func changedVoters(l *Ledger) (all []Window) {
 	for _, m := range l.notes.Memberships {
 		from(m.At)
 	}
-	if len(l.notes.Voters) > 0 { // the server changed them at an unknown time
+	if len(l.notes.Voters) > 0 { // the server may change them between two reports
 		from(0)
 	}
 	return all

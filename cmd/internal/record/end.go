@@ -144,7 +144,7 @@ func (r Results) judge(expect reports.Expectation) End {
 		end.Caveats = append(end.Caveats, "not checked: "+what)
 	}
 	if s.Shortened != "" {
-		end.Caveats = append(end.Caveats, "the memory limit ended the load early (--check-memory)")
+		end.Caveats = append(end.Caveats, "the load ended early, at the memory limit (--check-memory) or a failed probe")
 	}
 
 	var lines []string

@@ -17,5 +17,5 @@ func TestATallyCountsShortenedRuns(t *testing.T) {
 		tally.add(results.judge(reports.ExpectValid))
 	}
 	require.Equal(t, 3, tally.Valid)
-	require.Contains(t, tally.String(), "; in 2, the memory limit ended the load early (--check-memory)")
+	require.Contains(t, tally.String(), "; in 2, the load ended early, at the memory limit (--check-memory)")
 }

@@ -35,6 +35,8 @@ type probe struct {
 
 	mu   sync.Mutex
 	open []*question
+	// unasked counts the questions that were dropped without a call. Only the goroutine of [Pool.Probe] uses it.
+	unasked int
 }
 
 // A question is one kind of call that has not been answered yet.
@@ -71,7 +73,7 @@ func (p *Pool) Probe(
 			break
 		}
 		if over {
-			return history.Probe{Members: members, Took: time.Since(began), Unanswered: unanswered}, true
+			return history.Probe{Members: members, Took: time.Since(began), Unanswered: unanswered, Unasked: pr.unasked}, true
 		}
 	}
 	return result, false
@@ -118,7 +120,8 @@ func kindsOf(w workload.Workload) (kinds []string) {
 	return kinds
 }
 
-// outcome drops the questions that no client has taken up within grace, and reports whether the probe is over.
+// outcome drops the questions that no client has taken up within grace, and reports whether the probe is over. A
+// question that has failed is never dropped: it waits for a client for as long as it would for an answer.
 func (pr *probe) outcome(patience, grace time.Duration) (unanswered []history.Unanswered, over bool) {
 	pr.mu.Lock()
 	defer pr.mu.Unlock()
@@ -126,11 +129,13 @@ func (pr *probe) outcome(patience, grace time.Duration) (unanswered []history.Un
 	for _, q := range pr.open {
 		busy[q.group] = busy[q.group] || q.taken
 	}
-	pr.open = slices.DeleteFunc(pr.open, func(q *question) bool {
-		return !busy[q.group] && time.Since(q.due) > grace
-	})
+	waited := func(q *question, limit time.Duration) bool { return !busy[q.group] && time.Since(q.due) > limit }
+	before := len(pr.open)
+	pr.open = slices.DeleteFunc(pr.open, func(q *question) bool { return q.calls == 0 && waited(q, grace) })
+	pr.unasked += before - len(pr.open)
 
-	if !slices.ContainsFunc(pr.open, func(q *question) bool { return q.last.Sub(q.first) >= patience }) {
+	failed := func(q *question) bool { return q.last.Sub(q.first) >= patience || waited(q, max(patience, grace)) }
+	if !slices.ContainsFunc(pr.open, failed) {
 		return nil, len(pr.open) == 0
 	}
 	for _, q := range pr.open {

@@ -26,6 +26,9 @@ import (
 // statusLifetime is how long a node's last status counts as current.
 const statusLifetime = time.Second
 
+// progressPeriod is the least time between two notes of a leader's progress.
+const progressPeriod = time.Second
+
 // Observer records what nodes say about themselves, in their logs and in their status.
 type Observer struct {
 	target target.Target
@@ -41,7 +44,7 @@ type Observer struct {
 	nodes   map[string]*observedNode
 	topTerm uint64   // the highest term that was claimed
 	topNode string   // its latest claimant
-	voters  []string // as last recorded; nil while all nodes have always voted
+	voters  []string // as last recorded; nil before the first report
 }
 
 // observedNode is what the observer remembers about a node.
@@ -54,6 +57,11 @@ type observedNode struct {
 	alarms  nodelog.AlarmLimit // of the current process
 	gaps    []history.Gap      // those that were recorded
 	alias   string
+	// progress is the last note of its progress as a leader.
+	progress struct {
+		applied uint64
+		at      time.Time
+	}
 	// reload has what was read from the disk before the current process started, until that logs what it has loaded.
 	reload *history.Reload
 }
@@ -123,39 +131,49 @@ func (o *Observer) claim(node string, c history.Claim) {
 
 // status records a node's status if its role, term, leader or state hash has changed. The hash matters because a
 // snapshot may repair a diverged node before the run ends. While two nodes report being leader, it records each of
-// their statuses, to show that both still do.
+// their statuses, to show that both still do. It also records a leader's progress while writes fail, which
+// tells a slow cluster from a stuck one.
 func (o *Observer) status(node string, s history.Status) {
 	if s.Role == "leader" && !s.Vague {
 		o.claim(node, history.Claim{Term: s.Term, Source: "status"})
 	}
 	o.events.status(node, s)
+	writesFail := o.outage.writesFail()
 	o.update(node, func(n *observedNode) {
 		if s.Role == "leader" && o.topTerm == 0 { // the target has no terms
 			o.topNode = node
 		}
 		last, first := n.last, n.lastSeen.IsZero()
 		n.last, n.current, n.lastSeen = s, &s, time.Now()
+		progresses := s.Role == "leader" && s.Applied > n.progress.applied && time.Since(n.progress.at) >= progressPeriod
 		switch {
 		case first || last.Role != s.Role || last.Term != s.Term || last.Leader != s.Leader:
 			o.record.Observed(node, history.FStatus, Encode(s))
 			o.events.changedRole()
 		case last.Hash != s.Hash || s.Role == "leader" && o.hasOtherLeader(node):
 			o.record.Observed(node, history.FStatus, Encode(s))
+		case writesFail && progresses:
+			n.progress.applied = s.Applied
+			n.progress.at = time.Now()
+			o.record.Observed(node, history.FStatus, Encode(s))
 		}
 	})
 }
 
-// noteVoters records the voters that the leader of a term reports, if they have changed and it is the latest leader.
-func (o *Observer) noteVoters(leader string, term uint64, voters, all []string) {
+// noteVoters records the voters that a node of the latest term reports, if they are news. Those of a leader are. While
+// there is none, a member may know of a removal that the last leader had no time to report.
+func (o *Observer) noteVoters(node string, s history.Status, voters, all []string) {
 	voters = lists.Without(all, lists.Without(all, voters...)...) // in the order of the nodes
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	unchanged := slices.Equal(voters, o.voters) || o.voters == nil && len(voters) == len(all)
-	if len(voters) == 0 || unchanged || term < o.topTerm {
+	if len(voters) == 0 || slices.Equal(voters, o.voters) || s.Term < o.topTerm {
 		return
 	}
-	o.voters = voters
-	o.record.Observed(leader, history.FVoters, Encode(history.Members{Nodes: voters}))
+	onlyRemoves := len(lists.Without(voters, o.voters...)) == 0
+	if s.Role == "leader" || onlyRemoves && !o.hasOtherLeader(node) {
+		o.voters = voters
+		o.record.Observed(node, history.FVoters, Encode(history.Members{Nodes: voters}))
+	}
 }
 
 // hasOtherLeader reports whether another node has recently reported being leader. The caller holds mu.
@@ -204,8 +222,8 @@ func (o *Observer) Poll(ctx context.Context, c *control.Cluster) {
 			return whileSilent
 		}
 		o.status(name, s)
-		if r, ok := o.target.(target.VoterReporter); ok && s.Role == "leader" {
-			o.noteVoters(name, s.Term, r.Voters(name), c.Nodes())
+		if r, ok := o.target.(target.VoterReporter); ok {
+			o.noteVoters(name, s, r.Voters(name), c.Nodes())
 		}
 		return control.PollInterval
 	}

@@ -97,6 +97,13 @@ func decode[T any](e history.Event) (value T) {
 	return value
 }
 
+// writesFail reports whether the last write that has ended was not acknowledged.
+func (o *outage) writesFail() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.writeFailed
+}
+
 // logged counts a line of a node's log.
 func (o *outage) logged(node string, line []byte) {
 	o.mu.Lock()
