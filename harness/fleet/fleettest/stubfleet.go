@@ -165,6 +165,7 @@ func (o tapOutput) Record(from string, m history.Message) {
 	o.offer(fmt.Sprintf("%s>%s %s", from, m.To, m.Type))
 }
 func (o tapOutput) Lost(why string)   { o.offer(why) }
+func (tapOutput) Whole(uint64)        {}
 func (tapOutput) Granted(string)      {}
 func (tapOutput) Acknowledged(string) {}
 func (tapOutput) Committed(string)    {}
