@@ -14,7 +14,7 @@ import (
 )
 
 // Overview returns the lines with which the page and the terminal begin: whether the run was linearizable and had one
-// leader per term, under which failures, and on what. Those of a valid run include its [Run.Brief]. Overview is nil
+// leader per term, under which faults, and on what. Those of a valid run include its [Run.Brief]. Overview is nil
 // unless sunder recorded the run.
 func (r Run) Overview() []Line {
 	t, recorded := r.History.Test()
@@ -26,7 +26,7 @@ func (r Run) Overview() []Line {
 	lines := []Line{
 		{"linearizable", r.linearizable()},
 		{"one leader", r.oneLeader()},
-		{"failures", briefFaults(t, notes.Faults) + leaderFailures(notes)},
+		{"faults", briefFaults(t, notes.Faults) + leaderFailures(notes)},
 	}
 	if n, families := countFaults(notes.Faults, true); n > 0 {
 		lines = append(lines, Line{"maintenance", fmt.Sprintf("%s: %s", prose.Count(n, "orderly operation"), families)})

@@ -397,6 +397,6 @@ func TestAnUnconfirmedFaultHidesNoOtherReason(t *testing.T) {
 
 func TestMaintenanceIsCountedApart(t *testing.T) {
 	transfer := history.Fault{F: "move-leader", Confirmed: true}
-	require.Equal(t, "4 faults, of which 1 did nothing and did not count (1 failure and 2 orderly operations took effect)",
+	require.Equal(t, "4 faults, of which 1 did nothing and did not count (3 took effect, including 2 orderly operations)",
 		describeFaults([]history.Fault{transfer, transfer, {F: "move-leader"}, {F: "kill", Confirmed: true}}))
 }

@@ -66,15 +66,13 @@ func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
 
 // describeFaults counts the faults of a run that has passed.
 func describeFaults(faults []history.Fault) string {
-	var failures, orderly, idle int
+	var orderly, idle int
 	for _, f := range faults {
 		switch {
 		case !f.Confirmed:
 			idle++
 		case f.Maintenance():
 			orderly++
-		default:
-			failures++
 		}
 	}
 
@@ -85,8 +83,7 @@ func describeFaults(faults []history.Fault) string {
 		text += fmt.Sprintf(", of which %d did nothing and did not count", idle)
 	}
 	if orderly > 0 {
-		text += fmt.Sprintf(" (%s and %s took effect)",
-			prose.Count(failures, "failure"), prose.Count(orderly, "orderly operation"))
+		text += fmt.Sprintf(" (%d took effect, including %s)", len(faults)-idle, prose.Count(orderly, "orderly operation"))
 	}
 	return text
 }

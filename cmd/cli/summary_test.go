@@ -19,7 +19,7 @@ func TestSummaryOfAValidRun(t *testing.T) {
 	parts := strings.Split(summary, "\n\n")
 	require.Len(t, parts, 4)
 	brief, rest, checkers := parts[0], parts[1]+"\n\n"+parts[3], parts[2]
-	require.Regexp(t, `^linearizable yes \(checked by linear\) one leader yes: .* failures 5 confirmed: .* on the fleet local `+
+	require.Regexp(t, `^linearizable yes \(checked by linear\) one leader yes: .* faults 5 confirmed: .* on the fleet local `+
 		`writes reads found no acknowledged write lost \(checked by linear\) `+
 		`outage longest 371ms without a successful write.* settings the target's test settings`, unwrapped(brief))
 	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){2}`, checkers+"\n")
