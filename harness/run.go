@@ -298,7 +298,7 @@ func (r *runner) load(ctx, loading context.Context, endLoad func()) (cpuWait fun
 	}
 	phase.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
 	processes := r.cluster.Processes()
-	stopWatching := machine.Watch(processes)
+	stopWatching := machine.Watch(processes, func(s history.Stall) { r.record.Note(history.FStall, observe.Encode(s)) })
 	stopClients := r.clients.Start(ctx, r.ledger.Began)
 	if r.backup != nil {
 		defer r.guard.Background("the snapshot", func(ctx context.Context) { r.backup.Save(ctx, r.memory.late) })()

@@ -114,6 +114,13 @@ func (r *noteReader) read(i int, rec *record) error {
 			return err
 		}
 		return r.Machine.validate()
+	case FStall:
+		s, err := Strictly[Stall](value, "took_ns")
+		if err != nil {
+			return fmt.Errorf("the stall: %w", err)
+		}
+		r.Stalls = append(r.Stalls, Said[Stall]{i, rec.at, "", s})
+		return nil
 	case FCapacity:
 		return once(&r.Capacity, f, value, "throughput", "limit")
 	case FUpgrade:

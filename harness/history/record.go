@@ -12,6 +12,7 @@ const (
 	FPhase    = "phase"    // Controller: the run enters a [Phase]
 	FCapacity = "capacity" // Controller, at most once, early in the load: a [Capacity]
 	FMachine  = "machine"  // Controller, once, after the load: the [Machine]
+	FStall    = "stall"    // Controller, during the load: a [Stall] that has just ended
 	FRecovery = "recovery" // Controller, once, at the end of the phase "recover": a [Recovery]
 	FLast     = "last"     // Controller, once for each workload, in the phase "final": the [Last]
 	FClaim    = "claim"    // Observer: a [Claim] of the event's node
@@ -336,6 +337,12 @@ type Machine struct {
 	Others float64 `json:"others,omitempty"`
 	// MemoryLimit is the limit that ended the load early, or 0. In Go, see [Notes.Shortened].
 	MemoryLimit uint64 `json:"memory_limit_bytes,omitempty"`
+}
+
+// Stall is a period in which the controller did not run.
+type Stall struct {
+	// Took is how late a timer fired. Delays of under half a second are not recorded.
+	Took time.Duration `json:"took_ns"`
 }
 
 // Awaited is the argument of the operation await, which blocks until its key changes.

@@ -17,6 +17,8 @@ const (
 	timerInterval = 10 * time.Millisecond
 	// usageInterval is how often CPU use is sampled: often enough to miss little of a node that is killed in between.
 	usageInterval = 250 * time.Millisecond
+	// minStall is the shortest delay that a checker takes as an excuse.
+	minStall = 500 * time.Millisecond
 )
 
 // Process is the process of a node. It is nil for a node that does not run on this machine.
@@ -29,8 +31,9 @@ func anyRemote(nodes []Process) bool {
 	return slices.ContainsFunc(nodes, func(p Process) bool { return p == nil })
 }
 
-// Watch measures how late the controller's timers fire, and how the CPUs are used, until stop is called.
-func Watch(nodes []Process) (stop func() history.Machine) {
+// Watch measures how late the controller's timers fire, and how the CPUs are used, until stop is called. It
+// reports each stall when it ends.
+func Watch(nodes []Process, stalled func(history.Stall)) (stop func() history.Machine) {
 	quit := make(chan struct{})
 	var wait sync.WaitGroup
 	var late histogram
@@ -43,7 +46,11 @@ func Watch(nodes []Process) (stop func() history.Machine) {
 				return
 			case <-time.After(timerInterval):
 			}
-			late.add(time.Since(due))
+			delay := time.Since(due)
+			late.add(delay)
+			if delay >= minStall {
+				stalled(history.Stall{Took: delay})
+			}
 			if time.Since(sampled) > usageInterval {
 				use.sample()
 				sampled = time.Now()
