@@ -65,10 +65,23 @@ var (
 	changesVoters    = regexp.MustCompile(`-dev|-config|bootstrap|autopilot|leave`)
 )
 
-// inferred derives a trait from the target's name and settings, for a run that recorded no traits.
+// inferred derives a trait from the target's name and settings, for a run that did not record it.
 func (t *Test) inferred(trait Trait) bool {
 	name, versions, _ := strings.Cut(t.Target, "@")
-	flags := t.Options["target-flag"]
+	flags, hasFlags := t.Options["target-flag"]
+	switch trait {
+	case AutoCompaction:
+		return strings.Contains(flags, "auto-compaction-retention")
+	case CustomLimits:
+		return strings.Contains(flags, "max-txn-ops") || strings.Contains(flags, "max-request-bytes")
+	case KnownSettings: // settings from the environment were recorded as a caveat
+		return name == "etcd" && hasFlags && t.Caveat == "" && !strings.Contains(flags, "config-file") &&
+			t.Options["server-config"] == ""
+	}
+
+	if t.Traits != nil { // every release that recorded traits knew the remaining ones
+		return false
+	}
 	switch trait {
 	case FastKeepAlive:
 		return name == "etcd" && (versions == "" || strings.Contains(versions, "v3.7.")) &&

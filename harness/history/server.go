@@ -19,17 +19,23 @@ const (
 	ShortTimeouts Trait = "short-timeouts"
 	// SessionTimers means that leases are Consul's sessions, which end at twice their TTL.
 	SessionTimers Trait = "session-timers"
+	// AutoCompaction means that the server compacts its revisions by itself.
+	AutoCompaction Trait = "auto-compaction"
+	// CustomLimits means that the limits on the size of a request are not the defaults.
+	CustomLimits Trait = "custom-limits"
+	// KnownSettings means that the target has seen all settings that decide AutoCompaction and CustomLimits.
+	KnownSettings Trait = "known-settings"
 )
 
 // Has reports whether some member of a run may have a trait. The test may be nil.
 func (t *Test) Has(trait Trait) bool {
-	switch {
-	case t == nil:
+	if t == nil {
 		return false
-	case t.Traits == nil:
-		return t.inferred(trait)
 	}
-	return t.Traits[trait]
+	if has, recorded := t.Traits[trait]; recorded {
+		return has
+	}
+	return t.inferred(trait)
 }
 
 // A Hazard is a setting with which a server gives up a guarantee.

@@ -29,7 +29,13 @@ func (t *Target) TraitsOf(versions []string) map[history.Trait]bool {
 		release, _, _ := strings.Cut(text, "+")
 		return semver.Compare(semver.MajorMinor(release), "v3.7") >= 0
 	})
-	return map[history.Trait]bool{history.FastKeepAlive: hasGate && !t.turnsOff("FastLeaseKeepAlive")}
+	retention := t.setting("auto-compaction-retention")
+	return map[history.Trait]bool{
+		history.FastKeepAlive:  hasGate && !t.turnsOff("FastLeaseKeepAlive"),
+		history.AutoCompaction: retention != "" && retention != "0",
+		history.CustomLimits:   t.setting("max-txn-ops") != "" || t.setting("max-request-bytes") != "",
+		history.KnownSettings:  t.config != nil || t.setting("config-file") == "",
+	}
 }
 
 // turnsOff reports whether the user's settings turn off a feature gate.

@@ -22,3 +22,21 @@ func TestFastKeepAliveFollowsVersionsAndGates(t *testing.T) {
 		require.Equal(t, c.want, c.target.Traits()[history.FastKeepAlive], name)
 	}
 }
+
+func TestTraitsFollowSettings(t *testing.T) {
+	for flag, want := range map[string][]history.Trait{
+		"--snapshot-count=100":           {history.KnownSettings},
+		"--auto-compaction-retention=0":  {history.KnownSettings},
+		"--auto-compaction-retention=1h": {history.KnownSettings, history.AutoCompaction},
+		"--max-txn-ops=4":                {history.KnownSettings, history.CustomLimits},
+		"--config-file=etcd.yaml":        nil,
+	} {
+		var got []history.Trait
+		for trait, has := range (&Target{Version: "v3.6.16", Flags: []string{flag}}).Traits() {
+			if has {
+				got = append(got, trait)
+			}
+		}
+		require.ElementsMatch(t, want, got, flag)
+	}
+}
