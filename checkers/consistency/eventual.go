@@ -72,9 +72,9 @@ func (eventual) check(b *budget.Budget, h *history.History) checking.Result {
 		keys++
 		writes += a.writes(calls[:n])
 	}
-	switch {
-	case diverged != nil && checkutil.NoCPU(h) != "":
-		return checking.Unknownf("%s, but %s", diverged.Why, checkutil.NoCPU(h)).Because(checking.TestedTooLittle)
+	switch doubt := checkutil.NoCPU(h, settled-bound); {
+	case diverged != nil && doubt != "":
+		return checking.Unknownf("%s, but %s", diverged.Why, doubt).Because(checking.TestedTooLittle)
 	case diverged != nil:
 		return *diverged
 	case writes == 0:

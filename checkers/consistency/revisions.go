@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/checkers/replay"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -138,7 +139,8 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 		if f == nil || !finished(h) { // a killed run may not have recorded that the machine was starved
 			return
 		}
-		node, starved := f.Calls[len(f.Calls)-1].Node, checkutil.NoCPU(h)
+		node := f.Calls[len(f.Calls)-1].Node
+		starved := excuse.For(h).CauseDuring(excuse.NoCPU, f.Since, f.Until)
 		if starved != "" && !checkutil.AnswerTimesOf(h, nil).KeptAnswering(node, f.Since, f.Until) {
 			rest = checking.Unknownf("%s; but %s", f.Why, starved).Because(checking.TestedTooLittle)
 			return

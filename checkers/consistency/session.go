@@ -69,7 +69,8 @@ func (session) check(b *budget.Budget, h *history.History) checking.Result {
 			continue
 		}
 		compared++
-		if excuses.Excuses(op.Index(), who.node, before.Begin(), op.End(), excuse.Restart, excuse.Rejoin) {
+		excused := func(r *excuse.Rule) bool { return excuses.Excuses(op.Index(), who.node, before.Begin(), op.End(), r) }
+		if excused(excuse.Restart) || notes.ReadOnly(op.F()) && excused(excuse.Rejoin) {
 			continue
 		}
 		if was, _ := logicalTimeOf(before); now.at < was.at {

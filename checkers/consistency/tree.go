@@ -42,7 +42,11 @@ func treeViolations(
 ) ([]checking.Violation, error) {
 	// The model asks about the time up to the end of a call, so that time stands for the call in the count.
 	steady := func(from, to time.Duration) bool {
-		return !excuses.Excuses(-int(to), excuse.AnyNode, from, to, excuse.AnyFault, excuse.NearElection)
+		rule, leader := excuse.NodeFault, excuses.LeaderAt(from)
+		if leader == "" {
+			rule = excuse.AnyFault
+		}
+		return !excuses.Excuses(-int(to), leader, from, to, rule, excuse.NearElection)
 	}
 	var wrong, regressions []checking.Violation
 	roots, trees := treesOf(b, h)
@@ -113,8 +117,8 @@ func decodeTree(b *budget.Budget, ops []history.Call, excuses *excuse.Ledger) (c
 			c.Previous = before
 		}
 		last[op.Process()] = c
-		c.IgnoreIndex = c.Answer == nil || excuses.TombstonesGone(c.ID, c.End-calls[0].Begin)
-		requireWakeup(excuses, c)
+		c.IgnoreIndex = c.Answer == nil || excuses.TombstonesGone(c.ID, calls[0].Begin, c.End)
+		requireWakeup(excuses, c, op.Node())
 	}
 	return calls, nil
 }
@@ -130,11 +134,11 @@ func wellFormed(r kvtree.Request) bool {
 
 // requireWakeup shortens the interval of a blocking query that timed out while there was no fault: its answer must
 // still have been current shortly before the timeout. The index of the whole store is exempt, as it wakes no query.
-func requireWakeup(excuses *excuse.Ledger, c *treecheck.Call) {
+func requireWakeup(excuses *excuse.Ledger, c *treecheck.Call, node string) {
 	patience := time.Duration(c.Request.Patience) * time.Millisecond
 	if c.Request.After == 0 || patience <= maxWakeupDelay || c.End-c.Begin < patience ||
 		c.Answer.Index > c.Request.After ||
-		excuses.Excuses(c.ID, excuse.AnyNode, c.Begin, c.End, excuse.RecentFault, excuse.NearElection, excuse.BusyMachine) {
+		excuses.Excuses(c.ID, node, c.Begin, c.End, excuse.RecentFault, excuse.NearElection, excuse.BusyMachine) {
 		return
 	}
 	c.Begin += patience - maxWakeupDelay

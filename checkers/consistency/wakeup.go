@@ -70,9 +70,9 @@ func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 		if !missed {
 			continue
 		}
-		doubt = excuses.Cause(op.Node(), excuse.NoCPU)
+		doubt = excuses.CauseDuring(excuse.NoCPU, miss.period.from, miss.period.to)
 		if doubt == "" || answers().KeptAnswering(op.Node(), miss.period.from, miss.period.to) {
-			doubt = excuses.Cause(op.Node(), excuse.StalledMachine)
+			doubt = excuses.CauseDuring(excuse.StalledMachine, miss.period.from, miss.period.to)
 		}
 		if doubt == "" {
 			return missedWakeup(h, h.Op(op.Index()), h.Op(miss.change.Index()), miss.late)
@@ -106,7 +106,16 @@ func unexcusedMiss(
 	if gaveUp-from(shown[0]) < maxWakeupDelay {
 		return m, false
 	}
-	if excuses.Covers(excuse.RecentFault, node, wait.Begin(), gaveUp) { // only the node's own answers count
+
+	// A store that returns a version has ended the wait itself, at the called member or at the leader. Otherwise the
+	// notification may come through any member.
+	rule, leader := excuse.AnyFault, excuses.LeaderAt(wait.Begin())
+	mayLag := excuses.AnyFaultRecent(wait.Begin(), gaveUp)
+	if said.Version > 0 && leader != "" {
+		rule = excuse.NodeFault
+		mayLag = excuses.Covers(excuse.RecentFault, node, wait.Begin(), gaveUp)
+	}
+	if mayLag { // only the node's own answers count
 		shown = slices.DeleteFunc(slices.Clone(shown), func(c shownChange) bool {
 			return c.Stamp().Version <= asked.Version || c.Node() != node ||
 				excuses.Excuses(wait.Index(), node, c.Begin(), wait.End(), excuse.Restart, excuse.Rejoin)
@@ -116,11 +125,7 @@ func unexcusedMiss(
 			return m, false
 		}
 	}
-	// A store that returns a version has ended the wait itself, at the called member or at the leader.
-	rule, leader := excuse.AnyFault, excuses.LeaderAt(wait.Begin())
-	if said.Version > 0 && leader != "" {
-		rule = excuse.NodeFault
-	}
+
 	m = miss{shown[0], period{from(shown[0]), gaveUp}, excuses.Uncovered(rule, from(shown[0]), gaveUp, node, leader)}
 	if m.late < maxWakeupDelay {
 		excuses.Count(rule, wait.Index())

@@ -60,5 +60,5 @@ func leadershipExcuse(h *history.History, turn history.Said[history.Leadership],
 	if excuse.NodesRan(turn.What.CPUWait) { // the load, which may have starved it, is over
 		return ""
 	}
-	return checkutil.NoCPU(h)
+	return checkutil.NoCPU(h, lastHeal(notes))
 }

@@ -141,10 +141,10 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{outage}}
 	}
 	late := func(format string, args ...any) checking.Result {
-		return unless(Starved(h), fmt.Sprintf(format, args...))
+		return unless(excuses.CauseDuring(excuse.Starved, whole, history.Never), fmt.Sprintf(format, args...))
 	}
 	dead := func(format string, args ...any) checking.Result {
-		return unless(checkutil.NoCPU(h), fmt.Sprintf(format, args...))
+		return unless(checkutil.NoCPU(h, whole), fmt.Sprintf(format, args...))
 	}
 	switch {
 	case first == history.Never && loadEnd-whole >= bound:

@@ -123,5 +123,6 @@ func excuseExit(h *history.History, exit history.Said[history.Exit]) string {
 	excuses := excuse.For(h)
 	lack, _ := excuses.Find(excuse.ExhaustedMachine, exit.Node, exit.At, exit.At)
 	damage, _ := excuses.Find(excuse.DamagedData, exit.Node, exit.At, exit.At)
-	return prose.Printable(cmp.Or(damage.Cause, excuses.Cause(exit.Node, excuse.MixedVersion), lack.Cause))
+	mixed, _ := excuses.Find(excuse.MixedVersion, exit.Node, exit.At, exit.At)
+	return prose.Printable(cmp.Or(damage.Cause, mixed.Cause, lack.Cause))
 }

@@ -103,6 +103,10 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	}
 	test, _ := h.Test()
 	said += prose.IfSet(", %s", TimingCaveat(test))
+	starved := Starved(h)
+	if t.statistic == "max" { // one sample decides
+		starved = excuse.For(h).CauseDuring(excuse.Starved, spread.MostFrom, spread.MostFrom+spread.Most)
+	}
 	switch exceeded := t.exceeds(value); {
 	case exceeded && t.statistic != "max" && loadCutShort(h.Notes()):
 		return checking.Unknownf("%s is exceeded so far (%s), but the run was cut short", t.text, said).
@@ -110,8 +114,8 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	case h.Notes().Shortened() != "" && (!exceeded || t.statistic != "max"):
 		return checking.Unknownf("%s is not decided (so far %s), because %s", t.text, said, h.Notes().Shortened()).
 			Because(checking.TestedTooLittle)
-	case exceeded && Starved(h) != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
-		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, Starved(h)).Because(checking.TestedTooLittle)
+	case exceeded && starved != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
+		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, starved).Because(checking.TestedTooLittle)
 	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
 		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write; use "+
 			"--load steady or raise --rate", t.text, said).Because(checking.TestedTooLittle)

@@ -37,7 +37,7 @@ func (upgrade) Check(_ context.Context, h *history.History) checking.Result {
 	}
 	why := fmt.Sprintf("all members were restarted with %s, but the healed cluster did not change to it within %s: %s",
 		prose.Quote(notes.Upgrade.To), excuse.RecoverWithin(notes), prose.Quote(notes.Upgrade.Why))
-	if doubt := checkutil.NoCPU(h); doubt != "" {
+	if doubt := checkutil.NoCPU(h, lastHeal(notes)); doubt != "" {
 		return checking.Unknownf("%s, but %s", why, doubt).Because(checking.TestedTooLittle)
 	}
 	final, _ := notes.Phase(history.PhaseFinal)

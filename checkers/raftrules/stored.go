@@ -52,8 +52,11 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 	var unread []string
 	members := notes.MembersAt(h.End())
 	for i, node := range members {
-		if (unreadable[node] != "" || len(votes.byNode[node]) == 0) &&
-			!votes.excuses.Excuses(h.Len()+i, node, 0, history.Never, excuse.ErasedVoter) {
+		switch {
+		case unreadable[node] == "" && len(votes.byNode[node]) > 0:
+		case votes.excuses.StaysErased(node):
+			votes.excuses.Count(excuse.ErasedVoter, h.Len()+i)
+		default:
 			unread = append(unread, node)
 		}
 	}

@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
@@ -34,17 +33,9 @@ const (
 func conditionsOf(n *history.Notes) conditions {
 	return conditions{
 		test: n.Test, faults: n.Faults, excuses: excuse.ForNotes(n), autoCompaction: autoCompactionOf(n.Test),
-		shared: n.Test != nil && len(n.Test.Workloads) > 1, mayHaveCustomLimits: mayHaveCustomLimits(n.Test),
+		shared:              n.Test != nil && len(n.Test.Workloads) > 1,
+		mayHaveCustomLimits: n.Test.Has(history.CustomLimits) || excuse.UnknownSettings(n.Test),
 	}
-}
-
-// mayHaveCustomLimits reports whether a run may have request limits other than etcd's defaults.
-func mayHaveCustomLimits(t *history.Test) bool {
-	if t == nil {
-		return false
-	}
-	flags := t.Options["target-flag"]
-	return !excuse.PlainEtcd(t) || strings.Contains(flags, "max-txn-ops") || strings.Contains(flags, "max-request-bytes")
 }
 
 func autoCompactionOf(t *history.Test) autoCompaction {

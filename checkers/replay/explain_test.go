@@ -132,6 +132,9 @@ func TestAutoCompactionOf(t *testing.T) {
 		return &history.Test{Target: "etcd@v3.6.16", Options: options}
 	}
 	plain := map[string]string{"target-flag": "snapshot-count=100"}
+	declared := func(traits map[history.Trait]bool) *history.Test {
+		return &history.Test{Target: "kine", Options: plain, Traits: traits}
+	}
 	for name, c := range map[string]struct {
 		test *history.Test
 		want autoCompaction
@@ -143,6 +146,9 @@ func TestAutoCompactionOf(t *testing.T) {
 		"another program":      {etcd(map[string]string{"target-flag": "", "program": "./etcd"}), autoCompactionUnknown},
 		"no recorded options":  {etcd(nil), autoCompactionUnknown},
 		"another store":        {&history.Test{Target: "kine", Options: plain}, autoCompactionUnknown},
+		"declared off":         {declared(map[history.Trait]bool{history.KnownSettings: true}), autoCompactionOff},
+		"declared on":          {declared(map[history.Trait]bool{history.AutoCompaction: true}), autoCompactionOn},
+		"earlier traits":       {&history.Test{Target: "etcd", Options: plain, Traits: map[history.Trait]bool{}}, autoCompactionOff},
 		"a caveat":             {&history.Test{Target: "etcd", Options: plain, Caveat: "any"}, autoCompactionUnknown},
 	} {
 		require.Equal(t, c.want, autoCompactionOf(c.test), name)

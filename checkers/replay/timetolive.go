@@ -31,8 +31,12 @@ func (s *past) checkTimesToLive() (found findings) {
 			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported a granted TTL of %d s, which matches no grant", answered(c), c.Result.Granted)})
 		}
+		var granted time.Duration // the grants are in the order of their starts
+		if all := grants[asked.ID]; len(all) > 0 {
+			granted = all[0].Begin
+		}
 		if most := c.Result.Granted + s.longestExtension(len(grants)); c.Result.TTL > most &&
-			!s.excuses.Excuses(c.Index, c.Node, 0, c.End, excuse.ClockFault) {
+			!s.excuses.Excuses(c.Index, c.Node, granted, c.End, excuse.ClockFault) {
 			found = found.with(&Finding{Variant: remainingTooLong, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported %d s left of a granted TTL of %d s", answered(c), c.Result.TTL, c.Result.Granted)})
 		}

@@ -3,8 +3,6 @@ package replay
 import (
 	"cmp"
 	"time"
-
-	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 )
 
 // unanswered looks for a time in which a watch got no message at all, although its client kept asking for progress.
@@ -21,11 +19,8 @@ func (w *watched) unanswered() *Finding {
 	if !ok {
 		return nil
 	}
-	if quiet, ok := w.conditions.excuses.Find(excuse.QuietConnection, w.call.Node, w.call.Begin+1, until); ok {
-		until = quiet.From
-	}
-	if since > until-silence {
-		w.conditions.excuses.Count(excuse.QuietConnection, w.call.Index)
+	since, until, ok = w.conditions.excuses.Unexplained(w.call.Index, w.call.Node, w.call.Begin, since, until, silence)
+	if !ok {
 		return nil
 	}
 	w.at = 0

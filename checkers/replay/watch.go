@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -382,11 +381,8 @@ func (w *watched) silent() *Finding {
 	if since > until-silence {
 		return nil
 	}
-	if quiet, ok := w.conditions.excuses.Find(excuse.QuietConnection, w.call.Node, w.call.Begin+1, until); ok {
-		until = quiet.From
-	}
-	if since > until-silence {
-		w.conditions.excuses.Count(excuse.QuietConnection, w.call.Index)
+	since, until, ok = w.conditions.excuses.Unexplained(w.call.Index, w.call.Node, w.call.Begin, since, until, silence)
+	if !ok {
 		return nil
 	}
 	if end.End != "" && until == w.call.End { // the watch ended with an error, which tells its client to resume

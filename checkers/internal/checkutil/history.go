@@ -45,6 +45,8 @@ const ModelEventual = "eventual"
 // MaxStatusDelay is the longest time that a status request takes. Statuses further apart are certainly in order.
 const MaxStatusDelay = 500 * time.Millisecond
 
-// NoCPU explains an outage that never ended by a lack of CPU time, or returns "". A busy machine explains such an
+// NoCPU explains an outage that began and never ended by a lack of CPU time, or returns "". A busy machine explains the
 // outage only if the nodes or the clients could not run, or if the run did not record whether they could.
-func NoCPU(h *history.History) string { return excuse.For(h).Cause(excuse.AnyNode, excuse.NoCPU) }
+func NoCPU(h *history.History, began time.Duration) string {
+	return excuse.For(h).CauseDuring(excuse.NoCPU, began, history.Never)
+}

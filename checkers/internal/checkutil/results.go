@@ -40,7 +40,7 @@ func Group(found []checking.Violation, v checking.Violation) []checking.Violatio
 
 // OutageReason returns the reason for a healed cluster that falls short. Only a lack of CPU time clears the servers.
 func OutageReason(h *history.History) checking.Reason {
-	if NoCPU(h) != "" {
+	if NoCPU(h, 0) != "" {
 		return checking.TestedTooLittle
 	}
 	return checking.NotServing

@@ -131,6 +131,32 @@ func trait(t history.Trait) event     { return func(l *Ledger) { l.notes.Test.Tr
 func tap(t history.Tap) event         { return func(l *Ledger) { said(&l.notes.Taps, "", 0, t) } }
 func machine(m history.Machine) event { return func(l *Ledger) { l.notes.Machine = &m } }
 
+// stalled is the longest stall of a run, and ends at 10 s.
+func stalled(took time.Duration) event {
+	return func(l *Ledger) {
+		machine(history.Machine{LateMax: took})(l)
+		said(&l.notes.Stalls, "", 10*s, history.Stall{Took: took})
+	}
+}
+
+func ledBy(leader string, at time.Duration) event {
+	return func(l *Ledger) { said(&l.notes.Statuses, "n1", at, history.Status{Leader: leader}) }
+}
+
+func paused(node string) event {
+	return fault(history.Impact{Down: []string{node}, Paused: []string{node}})
+}
+
+func linkCut(a, b string) event {
+	return fault(history.Impact{Cut: history.Link{From: a, To: b}.Both()})
+}
+
+// quiet asks whether faults explain that a watch at n1, which must not be silent for 5 s, was silent for a period.
+func quiet(since, until time.Duration, events ...event) bool {
+	_, _, unexplained := run(events...).Unexplained(0, "n1", 0, since, until, 5*s)
+	return !unexplained
+}
+
 func cpuWait(share float64) event {
 	return func(l *Ledger) { l.notes.Recovery = &history.Recovery{CPUWait: &share} }
 }
@@ -272,10 +298,15 @@ func TestBoundaries(t *testing.T) {
 			begins(10*s, kill), ends(12*s, kill), onlyItsNode(kill), needs(kill, unplug), needs(kill, pause), needs(kill, idleKill),
 			ends(10*s, exited(10*s)), ends(10*s, version), begins(12*s, version),
 		},
-		Rejoin:       {ends(17*s, kill), needs(kill, unplug), ends(25*s, exited(10*s), succeeded(t, "read"))},
-		ErasedDisk:   {begins(10*s, erase), ends(12*s, erase), onlyItsNode(erase), needs(erase, power), ends(11*s, replace)},
-		OwnCluster:   {begins(10*s, erase), needs(erase, power), needs(nothing, replace, erase)},
-		ErasedVoter:  {begins(10*s, erase), needs(erase, power)},
+		Rejoin: {
+			ends(17*s, kill), needs(kill, unplug), ends(25*s, exited(10*s), succeeded(t, "read")),
+			ends(14*s, kill, ledBy("n2", 13*s)), ends(17*s, kill, ledBy("n2", 11*s)), ends(17*s, kill, ledBy("", 13*s)),
+		},
+		ErasedDisk: {begins(10*s, erase), ends(12*s, erase), onlyItsNode(erase), needs(erase, power), ends(11*s, replace)},
+		OwnCluster: {begins(10*s, erase), needs(erase, power), needs(nothing, replace, erase)},
+		ErasedVoter: {
+			begins(10*s, erase), needs(erase, power), decides(run(erase).StaysErased("n1"), run(erase, replace).StaysErased("n1")),
+		},
 		PowerFailure: {ends(12*s, power), onlyItsNode(power), needs(power, kill), needs(diskError, slowDisk)},
 		NoSync:       {needs(tap(history.Tap{NoSync: true}), tap(history.Tap{}))},
 		Launch:       {ends(3*s-1, loads)},
@@ -291,20 +322,44 @@ func TestBoundaries(t *testing.T) {
 			needs(trait(history.FastKeepAlive), nothing, deposed), ends(14*s, trait(history.FastKeepAlive), deposed),
 			needs(won("n1", 1, 0), won("n2", 1, 0), trait(history.FastKeepAlive)),
 		},
-		ClockFault:      {begins(10*s, clock), ends(12*s, clock), needs(clock, pause)},
-		WatchStart:      {decides(run().WatchStarting(0, 7, 107), run().WatchStarting(0, 7, 108))},
-		QuietConnection: {begins(10*s, pause), ends(14*s, pause), onlyItsNode(pause), needs(pause, cut)},
-		AutoCompaction:  {decides(compacts("auto-compaction-retention=1"), compacts("snapshot-count=1"))},
-		NodeFault:       {ends(12*s, pause), onlyItsNode(pause), needs(pause, cut), needs(fault(history.Impact{}), cut)},
-		AnyFault:        {begins(10*s, cut), ends(12*s, cut), needs(kill, idleKill)},
-		RecentFault:     {begins(10*s, cut), ends(17*s, cut)},
+		ClockFault: {
+			begins(10*s, clock), ends(12*s, clock), needs(clock, pause), needs(won("n1", 1, 0), won("n2", 1, 0), clock),
+			needs(won("n1", 2, 12*s+margin), won("n1", 2, 12*s+margin+1), won("n2", 1, 0), clock),
+			needs(follows("n1", 2, 10*s-margin), follows("n1", 2, 10*s-margin-1), won("n1", 1, 0), won("n2", 2, s), clock),
+		},
+		WatchStart: {decides(run().WatchStarting(0, 7, 107), run().WatchStarting(0, 7, 108))},
+		QuietConnection: {
+			begins(10*s, pause), ends(14*s, pause), onlyItsNode(pause), needs(pause, cut),
+			decides(quiet(5*s+1, 12*s, pause), quiet(5*s, 12*s, pause)), decides(quiet(9*s, 19*s-1, pause), quiet(9*s, 19*s, pause)),
+			decides(quiet(20*s, 60*s, kill), quiet(20*s, 60*s, slowDisk)), decides(quiet(9*s, 60*s, unplug), quiet(9*s, 60*s, clock)),
+			decides(quiet(9*s, 60*s, linkCut(history.Clients, "n1")), quiet(9*s, 60*s, linkCut(history.Clients, "n2"))),
+			decides(quiet(9*s, 60*s, fault(history.Impact{})), quiet(9*s, 60*s, pause)),
+		},
+		AutoCompaction: {decides(compacts("auto-compaction-retention=1"), compacts("snapshot-count=1"))},
+		NodeFault:      {ends(12*s, pause), onlyItsNode(pause), needs(pause, cut), needs(fault(history.Impact{}), cut)},
+		AnyFault:       {begins(10*s, cut), ends(12*s, cut), needs(kill, idleKill)},
+		RecentFault: {
+			begins(10*s, cut), ends(17*s, cut), needs(nothing, won("n2", 1, 0), paused("n3")),
+			needs(paused("n1"), paused("n3"), won("n2", 1, 0)), needs(paused("n2"), paused("n3"), won("n2", 1, 0)),
+			needs(cut, linkCut("n2", "n3"), won("n2", 1, 0)), needs(cut, linkCut("n1", "n3"), won("n2", 1, 0)),
+			needs(won("n3", 2, 17*s), won("n3", 2, 18*s), won("n2", 1, 0), paused("n3")),
+			needs(fault(history.Impact{}), idleKill, won("n2", 1, 0)),
+			decides(run(cut).AnyFaultRecent(17*s, 18*s), run(cut).AnyFaultRecent(17*s+1, 18*s)),
+		},
 		Election: {
 			begins(10*s, deposed), ends(12*s, deposed), ends(11*s, deposed, func(l *Ledger) { l.notes.Test.Speed = 2 }),
 			ends(11*s, won("n2", 2, 10*s), func(l *Ledger) { said(&l.notes.Statuses, "n1", 11*s, history.Status{Term: 2, Leader: "n2"}) }),
 		},
 		NearElection: {begins(8*s, deposed), ends(12*s, deposed)},
-		BusyMachine:  {needs(machine(history.Machine{LateMax: s / 2}), machine(history.Machine{LateMax: s/2 - 1})), needs(busy, nothing)},
-		OldTombstone: {decides(run().TombstonesGone(0, 90*s+1), run().TombstonesGone(0, 90*s))},
+		BusyMachine: {
+			ends(15*s, stalled(s/2)), needs(stalled(s/2), stalled(s/2-1)),
+			needs(machine(history.Machine{LateMax: s / 2}), machine(history.Machine{LateMax: s/2 - 1})), needs(busy, nothing),
+		},
+		OldTombstone: {
+			decides(run().TombstonesGone(0, 0, 900*s+1), run().TombstonesGone(0, 0, 900*s)),
+			decides(run(clock).TombstonesGone(0, 0, 90*s+1), run(clock).TombstonesGone(0, 0, 90*s)),
+			decides(run(clock).TombstonesGone(0, 12*s, 200*s), run(clock).TombstonesGone(0, 12*s+1, 200*s)),
+		},
 		IdleFault: {
 			decides(FewIdleFaults(3, 1, 1), FewIdleFaults(2, 1, 1)), decides(FewIdleFaults(10, 5, 0), FewIdleFaults(9, 5, 0)),
 			decides(FewIdleFaults(18, 2, 2), FewIdleFaults(17, 2, 2)),
@@ -312,18 +367,23 @@ func TestBoundaries(t *testing.T) {
 		UnreadWrite:   {decides(FewUnread(5, 10), FewUnread(6, 10))},
 		RareOperation: {decides(IsRare(1, 101, true), IsRare(1, 100, true)), decides(IsRare(1, 2, false), IsRare(1, 2, true))},
 		Starved: {
+			begins(7*s-margin, stalled(3*s)), ends(15*s, stalled(3*s)), needs(stalled(2*s+1), stalled(2*s)),
 			decides(DelaysElection(run(machine(history.Machine{LateMax: s})).notes, 4*s), DelaysElection(run(machine(history.Machine{LateMax: s})).notes, 4*s+1)),
 			needs(busy, machine(history.Machine{Others: 0.25})), needs(busy, machine(history.Machine{Others: 0.26, Idle: 0.05})),
 			needs(machine(history.Machine{LateP99: s/10 + 1}), machine(history.Machine{LateP99: s / 10})),
 			needs(machine(history.Machine{LateMax: 2*s + 1}), machine(history.Machine{LateMax: 2 * s})),
 		},
 		NoCPU: {
+			ends(15*s, stalled(3*s)),
 			needs(cpuWait(0.5), cpuWait(0.49), busy), needs(busy, nothing, cpuWait(1)),
 			decides(starves(false, waited("n1", 0.5)), starves(false, waited("n1", 0.49), waited("n2", 1), busy, cpuWait(1))),
 			decides(starves(false, busy, waited("n2", 0)), starves(false, busy, waited("n1", 0))),
 			decides(starves(false, lateController, waited("n1", 0)), starves(true, lateController, waited("n1", 0))),
 		},
-		StalledMachine: {needs(machine(history.Machine{LateMax: s}), machine(history.Machine{LateMax: s - 1}))},
+		StalledMachine: {
+			needs(machine(history.Machine{LateMax: s}), machine(history.Machine{LateMax: s - 1})),
+			begins(9*s-margin, stalled(s)), ends(15*s, stalled(s)), needs(stalled(s), stalled(s-1)),
+		},
 		OutsideFault: {
 			needs(func(l *Ledger) { l.notes.Test.ExternalFaults = true }, func(l *Ledger) { l.notes.Test.Attached = true }),
 			needs(func(l *Ledger) { l.notes.Interference = &history.Interference{} }, nothing),
@@ -331,10 +391,16 @@ func TestBoundaries(t *testing.T) {
 		DamagedData: {
 			begins(10*s, erase), onlyItsNode(erase), needs(erase, power), needs(diskError, slowDisk),
 			needs(diskError, fullDisk), needs(oneError, oneFull), ends(20*s, oneError, exited(11*s), succeeded(t, "read")),
+			ends(20*s, diskError, succeeded(t, "read")), ends(20*s, erase, replace, succeeded(t, "read")),
+			decides(covers(DamagedData, "n1", 30*s, erase, succeeded(t, "read")), covers(DamagedData, "n1", 30*s, diskError, succeeded(t, "read"))),
 		},
-		LostSyncedData:   {onlyItsNode(erase), needs(erase, diskError), needs(nothing, replace, erase)},
-		MixedVersion:     {onlyItsNode(version), needs(version, upgrade)},
-		ExhaustedMachine: {needs(exited(10*s, "bind: address already in use"), exited(10*s, "bad WAL")), ends(s, exited(s, "out of memory"))},
+		LostSyncedData: {onlyItsNode(erase), needs(erase, diskError), needs(nothing, replace, erase)},
+		MixedVersion:   {onlyItsNode(version), needs(version, upgrade), ends(20*s, version, succeeded(t, "read"))},
+		ExhaustedMachine: {
+			needs(nothing, fullDisk, exited(10*s, noSpace)), needs(exited(10*s, noSpace, "out of memory"), exited(10*s, noSpace), oneFull),
+			decides(covers(ExhaustedMachine, "n1", 21*s, fullDisk, succeeded(t, "read"), exited(21*s, noSpace)), covers(ExhaustedMachine, "n1", 21*s, fullDisk, exited(21*s, noSpace))),
+			needs(exited(10*s, "bind: address already in use"), exited(10*s, "bad WAL")), ends(s, exited(s, "out of memory")),
+		},
 		TimerRestart: {
 			decides(run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 18*s, 9*s), run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 18*s+1, 9*s)),
 			decides(run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 10*s, 9*s), run(won("n1", 2, 9*s+1)).RestartedTimer(0, 0, 10*s, 9*s)),

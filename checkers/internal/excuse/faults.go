@@ -12,14 +12,14 @@ import (
 // catchUp is the time after a fault by which a node has certainly caught up.
 const catchUp = 5 * time.Second
 
-// during returns a window for each fault and each node that hit selects, from the injection until the end of the heal.
+// during returns a window for each fault and each node that a function selects, from the injection until the end of the heal.
 // A fault that reported that it did nothing is no evidence.
-func (l *Ledger) during(hit func(history.Impact) []string) (all []Window) {
+func (l *Ledger) during(selects func(history.Impact) []string) (all []Window) {
 	for _, f := range l.notes.Faults {
 		if f.Nothing {
 			continue
 		}
-		for _, node := range hit(f.Took) {
+		for _, node := range selects(f.Took) {
 			all = append(all, Window{node, f.Began, f.Healed, fmt.Sprintf("%s at %.3f s", f.F, f.Began.Seconds())})
 		}
 	}
@@ -30,6 +30,13 @@ func (l *Ledger) during(hit func(history.Impact) []string) (all []Window) {
 func forGood(all []Window, did string) []Window {
 	for i := range all {
 		all[i].To = history.Never
+	}
+	return because(all, did)
+}
+
+// because completes the causes of windows.
+func because(all []Window, did string) []Window {
+	for i := range all {
 		all[i].Cause += " " + did
 	}
 	return all
@@ -129,12 +136,25 @@ func (l *Ledger) untilSuccess(all []Window, matches func(history.Call) bool) []W
 	return all
 }
 
+// untilServed extends each window until its node has answered a call that began after it.
+func (l *Ledger) untilServed(all []Window) []Window {
+	return l.untilSuccess(all, func(history.Call) bool { return true })
+}
+
+// firstContact is the time from when a node knows its leader until it has accepted a message of that leader.
+const firstContact = time.Second
+
 func rejoins(l *Ledger) []Window {
 	// The history does not show when a node that exited was started again, but it shows when the node answered.
-	answered := l.untilSuccess(l.exits(), func(history.Call) bool { return true })
-	all := append(restarts(l), answered...)
-	for i := range all {
-		all[i].To = after(all[i].To, catchUp)
+	all := append(restarts(l), l.untilServed(l.exits())...)
+	for i, w := range all {
+		all[i].To = after(w.To, catchUp)
+		for _, s := range l.statusesSince(w.To) {
+			if s.Node == w.Node && s.What.Leader != "" {
+				all[i].To = min(all[i].To, s.At+firstContact)
+				break
+			}
+		}
 	}
 	return all
 }
@@ -175,24 +195,38 @@ func (l *Ledger) removed(w Window) (at time.Duration, ok bool) {
 	return 0, false
 }
 
-func erasedMembers(l *Ledger) []Window {
-	return forGood(slices.DeleteFunc(l.during(erased), func(w Window) bool {
-		_, replaced := l.removed(w)
-		return replaced
-	}), "erased a disk")
+// replaced reports whether a fault that erased a disk made its node a new member, whose empty disk is intact.
+func (l *Ledger) replaced(w Window) bool {
+	_, removed := l.removed(w)
+	return removed
 }
 
+func erasedMembers(l *Ledger) []Window {
+	return forGood(slices.DeleteFunc(l.during(erased), l.replaced), "erased a disk")
+}
+
+// StaysErased decides [ErasedVoter] for a disk that cannot be read at the end.
+func (l *Ledger) StaysErased(node string) bool { return l.Covers(OwnCluster, node, 0, history.Never) }
+
 func damagedData(l *Ledger) []Window {
-	const did = "may have damaged its data"
-	all := forGood(l.during(func(t history.Impact) []string {
-		return slices.Concat(t.Erased, notFull(t, failedDisk(t)))
-	}), did)
-	// What a single error has done shows at the next start.
-	single := forGood(l.during(func(t history.Impact) []string { return notFull(t, t.Erring) }), did)
-	for i, w := range single {
-		single[i].To = l.ended(w.Node, w.From)
+	// What errors have done shows at the next start.
+	passing := l.during(func(t history.Impact) []string { return notFull(t, failedDisk(t)) })
+	for _, w := range l.during(func(t history.Impact) []string { return notFull(t, t.Erring) }) {
+		w.To = l.ended(w.Node, w.From)
+		passing = append(passing, w)
 	}
-	return append(all, l.untilSuccess(single, func(history.Call) bool { return true })...)
+
+	// Damaged bytes may first be read at any later start, unless the member was replaced.
+	var lasting []Window
+	for _, w := range l.during(erased) {
+		if l.replaced(w) {
+			passing = append(passing, w)
+		} else {
+			w.To = history.Never
+			lasting = append(lasting, w)
+		}
+	}
+	return because(append(lasting, l.untilServed(passing)...), "may have damaged its data")
 }
 
 // notFull returns those of the nodes whose disk has other errors than a lack of space.
@@ -213,9 +247,10 @@ func lostSyncedData(l *Ledger) []Window {
 }
 
 func mixedVersions(l *Ledger) []Window {
-	return forGood(l.during(func(t history.Impact) []string {
+	changed := l.during(func(t history.Impact) []string {
 		return slices.DeleteFunc(slices.Clone(t.Version), func(n string) bool { return slices.Contains(t.Upgraded, n) })
-	}), "changed its version and back, which may leave data that it cannot read")
+	})
+	return because(l.untilServed(changed), "changed its version and back, which may leave data that it cannot read")
 }
 
 // powerFailures returns the windows in which a node may lose unsynced writes. That of a power failure ends when its
@@ -236,8 +271,12 @@ func failedDisks(l *Ledger) []Window { return l.during(failedDisk) }
 
 func clockFaults(l *Ledger) []Window {
 	all := l.during(func(t history.Impact) []string { return t.Clock })
+	all = slices.DeleteFunc(all, func(w Window) bool {
+		leaders := l.leadersDuring(w.From, w.To)
+		return leaders != nil && !slices.Contains(leaders, w.Node)
+	})
 	for i := range all {
-		all[i].Node = AnyNode // any node may lead
+		all[i].Node = AnyNode // the leader times the leases of all
 	}
 	return all
 }
@@ -246,31 +285,110 @@ func anyFaults(l *Ledger) []Window {
 	return l.during(func(history.Impact) []string { return []string{AnyNode} })
 }
 
-func recentFaults(l *Ledger) []Window {
-	all := anyFaults(l)
+// recently extends windows by the time that nodes need to catch up.
+func recently(all []Window) []Window {
 	for i := range all {
 		all[i].To = after(all[i].To, catchUp)
 	}
 	return all
 }
 
-func nodeFaults(l *Ledger) []Window {
-	return l.during(func(t history.Impact) []string {
-		if !t.Spares(AnyNode) { // the impact names no node
-			return []string{AnyNode}
+// AnyFaultRecent decides [RecentFault] for a notification that may come through any member.
+func (l *Ledger) AnyFaultRecent(from, to time.Duration) bool {
+	return l.Covers(AnyFault, AnyNode, from-catchUp, to)
+}
+
+func recentFaults(l *Ledger) (all []Window) {
+	for _, f := range l.notes.Faults {
+		if f.Nothing {
+			continue
 		}
-		named := slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Frozen, t.Version)
-		for _, link := range slices.Concat(t.Cut, t.Lossy, t.Slow, t.Garbled) {
-			named = append(named, link.From, link.To)
+		for _, node := range leftBehind(f.Took, l.leadersDuring(f.Began, after(f.Healed, catchUp))) {
+			all = append(all, Window{Node: node, From: f.Began, To: f.Healed})
 		}
-		return slices.DeleteFunc(named, t.Spares)
-	})
+	}
+	return recently(all)
+}
+
+// leftBehind returns the nodes that a fault may keep from following some leaders, which are nil if unknown.
+func leftBehind(t history.Impact, leaders []string) []string {
+	nodes := hit(t)
+	leads := func(node string) bool { return slices.Contains(leaders, node) }
+	if leaders == nil || slices.ContainsFunc(nodes, leads) {
+		return []string{AnyNode}
+	}
+
+	for _, link := range slices.Concat(t.Cut, t.Lossy, t.Slow, t.Garbled, t.Stalled) {
+		if leads(link.From) {
+			nodes = append(nodes, link.To)
+		}
+		if leads(link.To) {
+			nodes = append(nodes, link.From)
+		}
+	}
+	return nodes
+}
+
+// hit selects the nodes that have a fault themselves, or on their links to clients.
+func hit(t history.Impact) []string {
+	if !t.Spares(AnyNode) { // the impact names no node
+		return []string{AnyNode}
+	}
+	named := slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Frozen, t.Version)
+	for _, link := range slices.Concat(t.Cut, t.Lossy, t.Slow, t.Garbled) {
+		named = append(named, link.From, link.To)
+	}
+	return slices.DeleteFunc(named, t.Spares)
+}
+
+func nodeFaults(l *Ledger) []Window { return l.during(hit) }
+
+// disconnected selects those of the nodes of [hit] whose connections to clients may die without a sign.
+func disconnected(t history.Impact) []string {
+	if !t.Spares(AnyNode) {
+		return []string{AnyNode}
+	}
+	t.Down = slices.DeleteFunc(slices.Clone(t.Down), func(node string) bool { return slices.Contains(t.Paused, node) })
+	t.Down = slices.Concat(t.Down, t.Killed, t.Unplugged)
+	t.Disk, t.Clock, t.Frozen = nil, nil, nil
+	return slices.DeleteFunc(hit(t), func(node string) bool { return node == AnyNode })
 }
 
 func quietConnections(l *Ledger) []Window {
 	all := nodeFaults(l)
 	for i, w := range all {
-		all[i].To = after(w.To, w.To-w.From)
+		all[i] = backedOff(w)
 	}
 	return all
+}
+
+// backedOff doubles the length of a window.
+func backedOff(w Window) Window {
+	w.To = after(w.To, w.To-w.From)
+	return w
+}
+
+// Unexplained applies [QuietConnection] to a watch that was opened at a node, and was silent from since to until. It
+// returns the first part of that silence which no fault explains and which is long enough, or else counts the watch.
+func (l *Ledger) Unexplained(
+	watch int, node string, opened, since, until, enough time.Duration,
+) (from, to time.Duration, ok bool) {
+	for _, w := range l.during(disconnected) {
+		if w = backedOff(w); (w.Node == node || w.Node == AnyNode) && w.overlaps(opened+1, until) {
+			until = w.From
+		}
+	}
+
+	for since <= until-enough {
+		w, found := l.Find(QuietConnection, node, since+1, until)
+		if !found {
+			return since, until, true
+		}
+		if since <= w.From-enough {
+			return since, w.From, true
+		}
+		since = w.To
+	}
+	l.Count(QuietConnection, watch)
+	return 0, 0, false
 }

@@ -55,7 +55,7 @@ func (l *Ledger) leaders() []reign {
 			if last.deposed == history.Never && outsideFaults(l) == nil {
 				// No status shows that the node stayed behind, so only a fault can have kept it from catching up.
 				last.deposed = claim.At + catchUp
-				for _, w := range merged(recentFaults(l)) {
+				for _, w := range merged(recently(anyFaults(l))) {
 					if w.overlaps(claim.At, last.deposed) {
 						last.deposed = max(last.deposed, w.To)
 					}
@@ -70,10 +70,28 @@ func (l *Ledger) leaders() []reign {
 	return l.reigns
 }
 
+func (l *Ledger) statusesSince(at time.Duration) []history.Said[history.Status] {
+	all := l.notes.Statuses
+	return all[sort.Search(len(all), func(i int) bool { return all[i].At >= at }):]
+}
+
+// leadersDuring returns the nodes that may have believed that they led at some time in a period, or nil if that is
+// unknown.
+func (l *Ledger) leadersDuring(from, to time.Duration) (nodes []string) {
+	if l.LeaderAt(from) == "" {
+		return nil
+	}
+	for _, r := range l.leaders() {
+		if r.won-margin <= to && from <= r.handover().To {
+			nodes = append(nodes, r.node)
+		}
+	}
+	return nodes
+}
+
 // learned returns when a node was first seen in a term or a later one, from some time on.
 func (l *Ledger) learned(node string, term uint64, since time.Duration) time.Duration {
-	all := l.notes.Statuses
-	for _, s := range all[sort.Search(len(all), func(i int) bool { return all[i].At >= since }):] {
+	for _, s := range l.statusesSince(since) {
 		if s.Node == node && s.What.Term >= term {
 			return s.At
 		}
@@ -124,12 +142,12 @@ func newLeaders(l *Ledger) (all []Window) {
 }
 
 func elections(l *Ledger) (all []Window) {
-	nodes, statuses := l.notes.MembersAt(-1), l.notes.Statuses
+	nodes := l.notes.MembersAt(-1)
 	if len(nodes) == 0 {
 		nodes = []string{AnyNode}
 	}
 	for _, c := range l.notes.Claims {
-		later := statuses[sort.Search(len(statuses), func(i int) bool { return statuses[i].At >= c.At }):]
+		later := l.statusesSince(c.At)
 		for _, node := range nodes {
 			w := Window{Node: node, From: c.At, To: c.At + l.notes.Test.Real(forwarding)}
 			for i := 0; i < len(later) && later[i].At < w.To; i++ {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -44,10 +46,10 @@ func starved(l *Ledger) []Window {
 	case m.LateP99 > starvedLate:
 		return wholeRun(fmt.Sprintf(prefix+"in 1 %% of measurements, sunder itself ran %s late or later",
 			m.LateP99.Round(time.Millisecond)))
-	case m.LateMax > starvedMost:
-		return wholeRun(fmt.Sprintf(prefix+"sunder itself once ran %s late", m.LateMax.Round(time.Millisecond)))
 	}
-	return nil
+	return l.stalls(starvedMost+1, func(took time.Duration) string {
+		return fmt.Sprintf(prefix+"sunder itself once ran %s late", took.Round(time.Millisecond))
+	})
 }
 
 // DelaysElection reports whether [Starved] explains that an election took some time longer. An election is two round
@@ -84,20 +86,39 @@ func (l *Ledger) Starves(node string, from, to time.Duration, clientsRan bool) s
 	share := waited.Seconds() / measured.Seconds()
 	switch {
 	case 2*measured <= to-from:
-		return l.Cause(node, NoCPU)
+		return l.CauseDuring(NoCPU, from, to)
 	case share >= starvedWait:
 		return fmt.Sprintf("%s was starved: it waited for a CPU %.0f %% of that time", node, 100*share)
 	case !clientsRan && !l.controllerRan():
-		return l.Cause(node, Starved)
+		return l.CauseDuring(Starved, from, to)
 	}
 	return ""
 }
 
-func (l *Ledger) stalled(least time.Duration) []Window {
-	if m := l.notes.Machine; m != nil && m.LateMax >= least {
-		return wholeRun(fmt.Sprintf("the machine once stalled for %.3f s", m.LateMax.Seconds()))
+// CauseDuring describes the first event for which a rule covers the whole cluster in a period, or returns "".
+func (l *Ledger) CauseDuring(r *Rule, from, to time.Duration) string {
+	w, _ := l.Find(r, AnyNode, from, to)
+	return w.Cause
+}
+
+// stalls returns a window for each stall of at least some length, which lasts until the nodes have caught up. A stall
+// that was recorded without its time covers the whole run.
+func (l *Ledger) stalls(least time.Duration, cause func(took time.Duration) string) (all []Window) {
+	if m := l.notes.Machine; m != nil && m.LateMax >= least && len(l.notes.Stalls) == 0 {
+		return wholeRun(cause(m.LateMax))
 	}
-	return nil
+	for _, s := range l.notes.Stalls {
+		if took := s.What.Took; took >= least {
+			all = append(all, Window{AnyNode, s.At - took - margin, after(s.At, catchUp), cause(took)})
+		}
+	}
+	return all
+}
+
+func (l *Ledger) stalled(least time.Duration) []Window {
+	return l.stalls(least, func(took time.Duration) string {
+		return fmt.Sprintf("the machine once stalled for %.3f s", took.Seconds())
+	})
 }
 
 func stalledMachine(l *Ledger) []Window { return l.stalled(longStall) }
@@ -114,14 +135,19 @@ func outsideFaults(l *Ledger) []Window {
 	return nil
 }
 
+const noSpace = "no space left on device"
+
 // exhausted matches the C library's messages for errors that the machine causes, whatever the program does.
 var exhausted = regexp.MustCompile(
-	`(?i)address already in use|no space left on device|too many open files|cannot allocate memory|out of memory`)
+	`(?i)address already in use|` + noSpace + `|too many open files|cannot allocate memory|out of memory`)
 
+// exhaustedMachine does not blame the machine for a lack of space from a fault's start until its node has served again.
 func exhaustedMachine(l *Ledger) (all []Window) {
+	filled := l.untilServed(l.during(func(t history.Impact) []string { return t.Full }))
 	for _, e := range l.notes.Exits {
-		for _, line := range e.What.Log {
-			if lack := exhausted.FindString(line); lack != "" {
+		wasFilled := slices.ContainsFunc(filled, func(w Window) bool { return w.Node == e.Node && w.overlaps(e.At, e.At) })
+		for _, lack := range exhausted.FindAllString(strings.Join(e.What.Log, "\n"), -1) {
+			if !wasFilled || !strings.EqualFold(lack, noSpace) {
 				all = append(all, Window{e.Node, e.At, e.At, "the machine may be the cause: " + lack})
 			}
 		}

@@ -1,7 +1,6 @@
 package excuse
 
 import (
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -13,13 +12,19 @@ func noSync(l *Ledger) []Window {
 	return wholeRunIf(len(l.notes.Taps) > 0 && l.notes.Taps[0].What.NoSync)
 }
 
-// tombstoneLife is the minimum lifetime of a tombstone: Consul keeps it for 15 minutes, on a clock that a fault can
-// speed up tenfold.
-const tombstoneLife = 90 * time.Second
+// A tombstone is kept for tombstoneLife on the leader's clock, which a fault can speed up by maxClockRate.
+const (
+	tombstoneLife = 15 * time.Minute
+	maxClockRate  = 10
+)
 
-// TombstonesGone decides [OldTombstone] for a call on a tree of some age, and counts it.
-func (l *Ledger) TombstonesGone(call int, age time.Duration) bool {
-	return l.countIf(age > l.notes.Test.Real(tombstoneLife), OldTombstone, call)
+// TombstonesGone decides [OldTombstone] for a call that ended at some time after its tree was created, and counts it.
+func (l *Ledger) TombstonesGone(call int, created, ended time.Duration) bool {
+	life := l.notes.Test.Real(tombstoneLife)
+	if l.Covers(ClockFault, AnyNode, created, ended) || l.Covers(OutsideFault, AnyNode, created, ended) {
+		life /= maxClockRate
+	}
+	return l.countIf(ended-created > life, OldTombstone, call)
 }
 
 // unprepared is the number of revisions after a watch's creation in which previous values may be missing. The race
@@ -31,23 +36,20 @@ func (l *Ledger) WatchStarting(watch int, created, event int64) bool {
 	return l.countIf(event <= created+unprepared, WatchStart, watch)
 }
 
-// MayCompactItself decides [AutoCompaction]. In etcd it is off unless a flag, a configuration file or the environment
-// turns it on. A history without a description is assumed to list every compaction.
+// MayCompactItself decides [AutoCompaction]. A history without a description is assumed to list every compaction.
 func MayCompactItself(t *history.Test) (may, does bool) {
-	if t == nil {
-		return false, false
-	}
-	does = strings.Contains(t.Options["target-flag"], "auto-compaction-retention")
-	return does || !PlainEtcd(t), does
+	does = t.Has(history.AutoCompaction)
+	return does || UnknownSettings(t), does
 }
 
-// PlainEtcd reports whether a run is of an etcd that only the recorded flags configure. The target records settings
-// from the environment as a caveat.
-func PlainEtcd(t *history.Test) bool {
-	flags, recorded := t.Options["target-flag"]
-	target, _, _ := strings.Cut(t.Target, "@")
-	return recorded && target == "etcd" && t.Caveat == "" && !strings.Contains(flags, "config-file") &&
-		t.Options["program"]+t.Options["image"]+t.Options["server-config"] == ""
+// UnknownSettings reports whether the servers may have settings that the traits of a run do not reflect. A target
+// knows nothing of those that a program or an image brings with it, and only the command line records that.
+func UnknownSettings(t *history.Test) bool {
+	if t == nil {
+		return false
+	}
+	ownBuild := len(t.Options) > 0 && t.Options["program"] == "" && t.Options["image"] == ""
+	return !t.Has(history.KnownSettings) || !ownBuild || t.Attached
 }
 
 // FewIdleFaults decides [IdleFault]. Of a run's faults, acted had an effect and idle reported that they had none. The

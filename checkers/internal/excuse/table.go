@@ -25,7 +25,7 @@ var (
 		Event:    "a restart",
 		Anomaly:  "a stale read is older than an earlier one",
 		Node:     "that node",
-		Period:   "5 s after the restart",
+		Period:   "until 1 s after it reports a leader, and at most 5 s after the restart",
 		Why:      "A node forwards stale reads until it has heard from a leader, and then answers them itself.",
 	})
 	ErasedDisk = rule(Rule{
@@ -42,7 +42,7 @@ var (
 		Checkers: []string{"stored"},
 		Event:    "a fault erases synced data",
 		Anomaly:  "an election lacks a quorum, or a disk cannot be read",
-		Node:     "that node",
+		Node:     "that node; for a disk, not if the member was replaced",
 		Period:   "the rest of the run",
 		Why:      "The node's votes are gone.",
 	})
@@ -140,10 +140,10 @@ var (
 	ClockFault = rule(Rule{
 		Name: "clock-fault", windows: clockFaults,
 		Checkers: []string{"kv"},
-		Event:    "a clock fault",
+		Event:    "a clock fault of a node that leads meanwhile, or of any if the leader is unknown",
 		Anomaly:  "a lease expires early, or has too much time left",
 		Node:     "any",
-		Period:   "from the fault's start; for an expiry, only if its TTL overlaps the fault",
+		Period:   "a lease that was granted before the heal; for an expiry, only if its TTL overlaps the fault",
 		Why:      "The leader's clock times a lease.",
 	})
 )
@@ -165,8 +165,9 @@ var (
 		Event:    "a fault of a node, or of its links to clients",
 		Anomaly:  "an open watch receives no more events",
 		Node:     "that node",
-		Period:   "the rest of a watch that is open during the fault, or within as long again",
-		Why:      "TCP's backoff can keep a connection quiet for as long as it was cut.",
+		Period: "until the heal, and as long again; after a kill or a fault of the network, the rest of a watch that " +
+			"is open in that time",
+		Why: "TCP's backoff can keep a connection quiet for as long as it was cut, and a lost reset for good.",
 	})
 	AutoCompaction = rule(Rule{
 		Name:     "auto-compaction",
@@ -179,18 +180,18 @@ var (
 	})
 	NodeFault = rule(Rule{
 		Name: "node-fault", windows: nodeFaults,
-		Checkers: []string{"wakeup"},
+		Checkers: []string{"wakeup", "tree"},
 		Event:    "a fault of a node, or of its links to clients",
-		Anomaly:  "a wait that the server times is not woken",
-		Node:     "the called node, or the leader",
+		Anomaly:  "a wait that the server times is not woken, or a lock-delay has the wrong length",
+		Node:     "the leader or, for a wait, the called node",
 		Period:   "until the heal",
-		Why:      "That node times the wait. Other faults only delay its answer.",
+		Why:      "That node has the timer. Other faults only delay its answer.",
 	})
 	AnyFault = rule(Rule{
 		Name: "any-fault", windows: anyFaults,
 		Checkers: []string{"wakeup", "tree"},
 		Event:    "any fault",
-		Anomaly:  "a wait that the client times is not woken, or a lock-delay has the wrong length",
+		Anomaly:  "a wait that the client times is not woken, or a lock-delay of an unknown leader has the wrong length",
 		Node:     "any",
 		Period:   "until the heal",
 		Why:      "The notification, or the end of the session, may be delayed on any link.",
@@ -198,9 +199,9 @@ var (
 	RecentFault = rule(Rule{
 		Name: "recent-fault", windows: recentFaults,
 		Checkers: []string{"wakeup", "tree", "wire"},
-		Event:    "any fault",
+		Event:    "a fault of a node, of a leader, or of a link between the two",
 		Anomaly:  "a wait misses a change that its node has not shown, or a follower is sent no entries",
-		Node:     "any",
+		Node:     "that node; any, after any fault, if the leader is unknown or the client times the wait",
 		Period:   "until 5 s after the heal",
 		Why:      "The node may not have the change yet.",
 	})
@@ -228,13 +229,13 @@ var (
 		Event:    "the machine is starved, or stalls for 0.5 s",
 		Anomaly:  "a blocking query times out with an old answer",
 		Node:     "any",
-		Period:   "the whole run",
+		Period:   "the whole run or, for a stall, until 5 s after it",
 		Why:      "The server may not have run. The answer must still be linearizable.",
 	})
 	OldTombstone = rule(Rule{
 		Name:     "old-tombstone",
 		Checkers: []string{"tree"},
-		Event:    "a tree of keys is 90 s old on the members' clocks",
+		Event:    "a tree of keys is 15 minutes old on the members' clocks, or 90 s with a clock fault or an external one",
 		Anomaly:  "the index of a listing decreases",
 		Node:     "any",
 		Period:   "the rest of the run",
@@ -283,7 +284,7 @@ var (
 		Anomaly: "a recovery is slow, a downtime is too long, or a failover is too long by up to four times the " +
 			"longest delay of a timer",
 		Node:   "any",
-		Period: "the whole run",
+		Period: "the whole run or, for one late timer, until 5 s after it",
 		Why:    "The machine may be the cause.",
 	})
 	NoCPU = rule(Rule{
@@ -294,7 +295,7 @@ var (
 		Anomaly: "a recovery, an upgrade, convergence or a notification never comes",
 		Node: "any; for a stuck member, only one that itself waited half of the time; not one that answered in 6 of 10 " +
 			"equal parts of the delay (with writes, if its reads are stuck), or began a round of an election in them",
-		Period: "the whole run, or the time in which the member is stuck",
+		Period: "that of starved, or the time in which the member is stuck",
 		Why:    "The nodes or the clients may not have run.",
 	})
 	StalledMachine = rule(Rule{
@@ -303,7 +304,7 @@ var (
 		Event:    "one of sunder's timers is 1 s late",
 		Anomaly:  "a wait is not woken",
 		Node:     "any",
-		Period:   "the whole run",
+		Period:   "until 5 s after it",
 		Why:      "A store has only that long to notify a client.",
 	})
 	OutsideFault = rule(Rule{
@@ -321,7 +322,7 @@ var (
 		Event:    "a fault erases data, or a disk returns errors other than a lack of space",
 		Anomaly:  "a member cannot start",
 		Node:     "that node",
-		Period:   "the rest of the run or, after a single error, until the member has started again",
+		Period:   "until the member has started and served again; after erased data, for good unless it was replaced",
 		Why:      "A server should refuse damaged data.",
 	})
 	LostSyncedData = rule(Rule{
@@ -339,7 +340,7 @@ var (
 		Event:    "a fault runs another version for a while, which the upgrade under test does not",
 		Anomaly:  "a member cannot start",
 		Node:     "that node",
-		Period:   "the rest of the run",
+		Period:   "until the member has served again after the heal",
 		Why:      "Going back to the first version may not be supported.",
 	})
 	ExhaustedMachine = rule(Rule{
@@ -348,7 +349,7 @@ var (
 		Event:    "a member's last lines name a port in use, or a lack of space, files or memory",
 		Anomaly:  "the member cannot start",
 		Node:     "that node",
-		Period:   "that exit",
+		Period:   "that exit; for a lack of space, not if a fault filled the disk since the member last served",
 		Why:      "The machine may be the cause.",
 	})
 )

@@ -106,6 +106,7 @@ timestamp is in the format of RFC 3339. A field that is empty, zero or false may
 		{"### Logged step", "history.Told", fields},
 		{"### Lost lock", "history.Lost", fields},
 		{"### Machine load", "history.Machine", fields},
+		{"### Stall", "history.Stall", fields},
 		{"### Members", "history.Members", fields},
 		{"### Message", "history.Message", fields},
 		{"### Phase", "history.Phase", nil},
