@@ -18,14 +18,14 @@ func TestImports(t *testing.T) {
 	// The first rule that matches a package applies.
 	rules := []struct{ packages, mayImport, why string }{
 		{`harness/(ddmin|suite)`, `.*`, "deprecated packages forward to their new homes"},
-		{`harness/history.*`, data + `|harness/internal/limits`, "a history is read without a cluster"},
+		{`harness/history.*`, data + `|harness/internal/(limits|traceback)`, "a history is read without a cluster"},
 		{`harness.*`, `harness.*`, "the engine knows no particular fault, target or verdict"},
 		{`checkers.*`, data + `|checkers.*`, "checkers see only the history"},
 		{`reports.*`, data + `|checkers.*|reports.*`, "reports see only the history and the results"},
 		{`nemesis.*`, `harness.*|nemesis.*`, "faults work with any target"},
 		{`workloads.*`, `harness.*|workloads.*`, "workloads work with any target"},
 		{`targets/raft/core`, ``, "the core is pure"},
-		{`targets/.*`, `harness.*|targets/.*|workloads|checkers/(ddmin|serial)`, "a target does not judge itself"},
+		{`targets/.*`, `harness.*|targets/.*|workloads|checkers/(ddmin|serial|precondition)`, "a target does not judge itself"},
 	}
 	matches := func(pattern, path string) bool { return regexp.MustCompile("^(" + pattern + ")$").MatchString(path) }
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...").Output()

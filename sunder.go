@@ -80,6 +80,7 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	t.About.KnownBugs = slices.Concat(t.About.KnownBugs, r.Options.Accepted) // likewise
 	t.About.Thresholds = slices.Concat(t.About.Thresholds, r.Options.Thresholds)
 	t.FailOnKnownBugs = t.FailOnKnownBugs || r.Options.FailOnKnownBugs
+	t.FailOnBugs = slices.Concat(t.FailOnBugs, r.Options.FailOnBugs)
 	t.MemoryLimit = cmp.Or(t.MemoryLimit, r.memoryLimit())
 	stop := func() {}
 	if t.Judge == nil {

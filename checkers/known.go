@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// KnownBugs describes the known bugs that a run found, tolerated or avoided, in one sentence each.
+// KnownBugs describes the known bugs that a run found, tolerated, avoided or no longer has, in one sentence each.
 func KnownBugs(h *history.History, results []checking.Result) (sentences []string) {
 	add := func(format string, bug fmt.Stringer, more string) {
 		if s := prose.Printable(fmt.Sprintf(format, bug) + more); !slices.Contains(sentences, s) {
@@ -17,25 +17,54 @@ func KnownBugs(h *history.History, results []checking.Result) (sentences []strin
 		}
 	}
 	t, _ := h.Test()
+	var shown []checking.Finding
+	var right []string
 	for _, r := range results {
 		for _, f := range r.Findings {
-			if f.Known == nil {
-				continue
-			}
-			for _, b := range append([]history.KnownBug{*f.Known}, t.KnownBugs...) { // several may share a signature
-				if b.Avoided == "" && b.Causes(f.Signature) {
-					add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn))
-				}
+			for _, b := range matching(f, t.KnownBugs) {
+				add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn))
 			}
 		}
 		for _, f := range r.Tolerated {
-			add("tolerated %s", f.Known, "")
+			add("tolerated %s", f.Known, assumption(f.Known))
 		}
+		shown = slices.Concat(shown, r.Findings, r.Tolerated)
+		right = append(right, r.AnsweredRightly...)
 	}
+
 	for _, b := range t.KnownBugs {
-		if b.Avoided != "" {
-			add("avoided %s", b, "")
+		found := slices.ContainsFunc(shown, func(f checking.Finding) bool { return b.Causes(f.Signature) })
+		switch {
+		case b.Avoided != "":
+			add("avoided %s", b, assumption(&b))
+		case b.Ref != "" && !found && slices.ContainsFunc(right, b.Causes):
+			add("%s seems to be fixed: the server answered such requests rightly", b,
+				prose.IfSet("; --known-bugs fail:%s reports its return", b.ID))
 		}
 	}
 	return sentences
+}
+
+// matching returns the known bug of a finding, and the target's others that share its signature.
+func matching(f checking.Finding, listed []history.KnownBug) []history.KnownBug {
+	if f.Known == nil {
+		return nil
+	}
+	all := []history.KnownBug{*f.Known}
+	for _, b := range listed {
+		candidate := b.Ref != "" && b.Avoided == "" && (b.When == "" || b.When == f.Precondition)
+		if candidate && slices.ContainsFunc(b.Signatures, f.HasSignature) {
+			all = append(all, b)
+		}
+	}
+	return all
+}
+
+// assumption returns a clause for a bug that has not been seen in the run's release. The bug may be nil.
+func assumption(b *history.KnownBug) string {
+	if b == nil || b.AssumedIn == "" {
+		return ""
+	}
+	return fmt.Sprintf(", which was last seen in %s%s and may be fixed in %s",
+		prose.IfSet("%s ", b.Library), b.LastSeen, b.AssumedIn)
 }

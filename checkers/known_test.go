@@ -1,12 +1,14 @@
 package checkers
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -76,4 +78,66 @@ func TestAToleratedFindingThatEndsTheCheck(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, checking.Unknown, results[0].Verdict)
 	require.Equal(t, accept.Signatures, checktest.Signatures(results[0].Tolerated))
+}
+
+func TestLimitsOfTolerance(t *testing.T) {
+	const line, signature = "panic: oh", "log/panic/panic-oh"
+	for name, tt := range map[string]struct {
+		bug     history.KnownBug
+		options checking.Options
+		want    checking.Verdict
+		says    string
+	}{
+		"at the bound":     {history.KnownBug{AtMost: "3"}, checking.Options{}, checking.Valid, "tolerated db#1"},
+		"beyond the bound": {history.KnownBug{AtMost: "2"}, checking.Options{}, checking.Unknown, "showed 3 times"},
+		"a broken bound":   {history.KnownBug{AtMost: "few"}, checking.Options{}, checking.Unknown, "cannot be read"},
+		"named":            {history.KnownBug{}, checking.Options{FailOnBugs: []string{"db#1"}}, checking.Invalid, "matches db#1"},
+		"another is named": {history.KnownBug{}, checking.Options{FailOnBugs: []string{"db#2"}}, checking.Valid, ""},
+		"no precondition":  {history.KnownBug{When: precondition.SecondSnapshot}, checking.Options{}, checking.Invalid, ""},
+		"an unknown one":   {history.KnownBug{When: "any-fault"}, checking.Options{}, checking.Invalid, ""},
+		"a later release": {
+			history.KnownBug{LastSeen: "v1.0.0", AssumedIn: "v1.1.0"}, checking.Options{}, checking.Valid,
+			"last seen in v1.0.0 and may be fixed in v1.1.0",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tt.bug.Ref, tt.bug.Signatures, tt.bug.Tolerated = "db#1", []string{signature}, true
+			h := historyWithAlarms(t, []history.KnownBug{tt.bug}, line, line, line)
+			results, err := Default().Run(t.Context(), h, []string{"log"}, tt.options)
+			require.NoError(t, err)
+			require.Equal(t, tt.want, results[0].Verdict, results[0].Why)
+			require.Equal(t, tt.want == checking.Unknown, results[0].Reason == checking.TooFrequent)
+			require.Contains(t, results[0].Why+strings.Join(KnownBugs(h, results), ""), tt.says)
+		})
+	}
+}
+
+// The first violation must not vouch for a repeat at another node.
+func TestEachRepeatNeedsThePrecondition(t *testing.T) {
+	accepted := history.KnownBug{Signatures: []string{"log/panic/panic-oh"}, When: precondition.SecondSnapshot, Tolerated: true}
+	for second, want := range map[string]checking.Verdict{"n1": checking.Valid, "n2": checking.Invalid} {
+		h := &history.History{}
+		for at := range 2 {
+			checktest.AddNote(t, h, at, history.Observer, history.FTold, "n1", history.Told{What: history.ToldInstalledSnapshot})
+		}
+		for _, node := range []string{"n1", second} {
+			checktest.AddNote(t, h, 5, history.Observer, history.FAlarm, node, history.Alarm{What: "panic", Line: "panic: oh"})
+		}
+		results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{Accepted: []history.KnownBug{accepted}})
+		require.NoError(t, err)
+		require.Equal(t, want, results[0].Verdict, second)
+	}
+}
+
+func TestABugThatSeemsFixed(t *testing.T) {
+	const signature = "kv/wrong-answer/limit-before-sort"
+	bug := history.KnownBug{ID: "db#1", Ref: "db#1", About: "it sorts late", Signatures: []string{signature}, Tolerated: true}
+	h := historyWithAlarms(t, []history.KnownBug{bug})
+	r := checking.Result{AnsweredRightly: []string{signature}}
+	require.Equal(t, []string{
+		"db#1 (it sorts late) seems to be fixed: the server answered such requests rightly; --known-bugs fail:db#1 reports its return",
+	}, KnownBugs(h, []checking.Result{r}))
+
+	r.Tolerated = []checking.Finding{{Signature: signature, Known: &bug}}
+	require.Equal(t, []string{"tolerated db#1 (it sorts late)"}, KnownBugs(h, []checking.Result{r}))
 }

@@ -124,6 +124,7 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 
 	lastLines := func(node string) []string { return r.cluster.WithRejection(node, r.logs[node].Last()) }
 	c := control.NewCluster(t.Target, t.Fleet, node.Names(t.Nodes), func(node string) {
+		r.observer.Exited(node)
 		r.record.Exited(node, lastLines(node))
 	})
 	c.OnEarlyExit = func(node string) {

@@ -83,6 +83,8 @@ type Test struct {
 	// FailOnKnownBugs provokes and counts the upstream bugs that would otherwise be avoided or tolerated; see
 	// [target.UpstreamBugLister].
 	FailOnKnownBugs bool
+	// FailOnBugs does that only for the bugs with these IDs.
+	FailOnBugs []string
 	// RecordFailpoints adds to the history which failpoints the members have passed.
 	RecordFailpoints bool
 }

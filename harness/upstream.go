@@ -1,8 +1,8 @@
 package harness
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"golang.org/x/mod/semver"
 
@@ -12,21 +12,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
-
-// affects reports whether a release has the bug, and which later release of its series is the first without it.
-func affects(b target.UpstreamBug, version string) (affected bool, fixedIn string) {
-	if !semver.IsValid(version) || semver.Compare(version, b.Since) < 0 {
-		return false, ""
-	}
-	later := len(b.Fixed) == 0
-	for _, fixed := range b.Fixed {
-		if semver.MajorMinor(fixed) == semver.MajorMinor(version) {
-			return semver.Compare(version, fixed) < 0, fixed
-		}
-		later = later || semver.Compare(version, fixed) < 0
-	}
-	return later, ""
-}
 
 // knownBugs returns the upstream bugs of a test's versions, and calls avoid with the triggers of tolerated ones.
 //
@@ -38,30 +23,50 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 		return nil
 	}
 	bugs, versions := tracked.UpstreamBugs()
-	versions = running.correct(versions)
-	planted := strings.FieldsFunc(t.About.Bug, func(r rune) bool { return r == ',' })
-	for _, b := range bugs {
-		k, affected, unfixed := history.KnownBug{Ref: b.Ref, About: b.About, Signatures: b.Signatures}, false, false
-		for _, v := range versions {
-			if has, fixedIn := affects(b, v); has {
-				affected, unfixed, k.FixedIn = true, unfixed || fixedIn == "", fixedIn
-			}
+	versions = lists.Filter(running.correct(versions), semver.IsValid)
+	t.noteLibraries(slices.Concat(bugs, t.About.KnownBugs))
+
+	for _, listed := range bugs {
+		b, affected := listed.In(versions)
+		if b.Library != "" {
+			b, affected = listed.For(t.About)
 		}
-		if !affected || slices.Contains(planted, b.Planted) {
+		if !affected {
 			continue
 		}
-		if unfixed {
-			k.FixedIn = ""
-		}
-		if !t.FailOnKnownBugs && (unfixed || len(planted) > 0) {
-			k.Tolerated = b.Narrow
+		b.ID = b.Name()
+		b.Ref = cmp.Or(b.Ref, b.ID)
+
+		mustFail := t.FailOnKnownBugs || slices.Contains(t.FailOnBugs, b.ID)
+		if !mustFail && (b.FixedIn == "" || t.About.Bug != "") {
+			b.Tolerated = b.Narrow
 			if b.Trigger != "" && avoid(b.Trigger) {
-				k.Avoided, k.Tolerated = b.Trigger, false // if it shows all the same, it is another bug
+				b.Avoided = b.Trigger
+				b.Tolerated = false // if it shows all the same, it is another bug
 			}
 		}
-		known = append(known, k)
+		known = append(known, b)
 	}
 	return known
+}
+
+// libraryReporter is a target that can find the release of a library in its members' program, or else returns "".
+type libraryReporter interface {
+	ReleaseOf(module string) string
+}
+
+// noteLibraries adds the releases of the libraries that some bugs name to the description, if the target knows them.
+func (t *Test) noteLibraries(bugs []history.KnownBug) {
+	reporter, ok := t.Target.(libraryReporter)
+	for _, b := range bugs {
+		if !ok || b.Library == "" {
+			continue
+		}
+		if t.About.Libraries == nil {
+			t.About.Libraries = map[string]string{}
+		}
+		t.About.Libraries[b.Library] = reporter.ReleaseOf(b.Library)
+	}
 }
 
 // avoid has the workloads avoid a trigger, and reports whether they or the directors do.

@@ -27,7 +27,7 @@ func (avoidingWorkload) Avoid(trigger string) bool { return trigger == "request"
 
 func TestKnownBugs(t *testing.T) {
 	// Introduced in 3.4.2, and fixed in 3.5.4, 3.6.1 and all later series.
-	bug := target.UpstreamBug{Ref: "db#1", Since: "v3.4.2", Fixed: []string{"v3.5.4", "v3.6.1"}, Narrow: true, Planted: "again"}
+	bug := target.UpstreamBug{Ref: "db#1", Since: "v3.4.2", Fixed: []string{"v3.5.4", "v3.6.1"}, Narrow: true}
 	for _, tt := range []struct {
 		name     string
 		versions []string
@@ -55,7 +55,17 @@ func TestKnownBugs(t *testing.T) {
 			&history.KnownBug{FixedIn: "v3.5.4"}},
 		{"another bug is planted", []string{"v3.5.3"}, func(t *Test, _ *target.UpstreamBug) { t.About.Bug = "other" },
 			&history.KnownBug{FixedIn: "v3.5.4", Tolerated: true}},
-		{"the same bug is planted", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.About.Bug = "other,again" }, nil},
+		{"named", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#1"} }, &history.KnownBug{}},
+		{"another is named", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#2"} },
+			&history.KnownBug{Tolerated: true}},
+		{"last seen earlier", []string{"v3.4.9"}, func(_ *Test, b *target.UpstreamBug) { b.LastSeen = "v3.4.8" },
+			&history.KnownBug{Tolerated: true, AssumedIn: "v3.4.9"}},
+		{"in a fixed library", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			b.Library, t.About.Libraries = "lib", map[string]string{"lib": "v3.5.4"}
+		}, nil},
+		{"in an affected library", []string{"v3.5.4"}, func(t *Test, b *target.UpstreamBug) {
+			b.Library, t.About.Libraries = "lib", map[string]string{"lib": "v3.4.9"}
+		}, &history.KnownBug{Tolerated: true}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			test, b := &Test{Workload: avoidingWorkload{}}, bug
@@ -67,8 +77,8 @@ func TestKnownBugs(t *testing.T) {
 				require.Empty(t, test.knownBugs(serverVersions{}, test.avoid))
 				return
 			}
-			tt.want.Ref = bug.Ref
-			require.Equal(t, []history.KnownBug{*tt.want}, test.knownBugs(serverVersions{}, test.avoid))
+			b.ID, b.FixedIn, b.AssumedIn, b.Tolerated, b.Avoided = b.Ref, tt.want.FixedIn, tt.want.AssumedIn, tt.want.Tolerated, tt.want.Avoided
+			require.Equal(t, []history.KnownBug{b}, test.knownBugs(serverVersions{}, test.avoid))
 		})
 	}
 }

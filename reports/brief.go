@@ -73,6 +73,13 @@ func countFaults(faults []history.Fault, maintenance bool) (total int, list stri
 	return total, strings.Join(words, ", ")
 }
 
+// keepWrites are the anomalies that lose no write, if their checker has gone on to verify everything else, as it has in
+// a valid run. The final reads then had every write.
+var keepWrites = []string{
+	checking.WrongAnswer, checking.IndexRegression, checking.StaleRead, checking.StaleElement, checking.StaleCount,
+	checking.PhantomCount, checking.NegativeBalance,
+}
+
 func (r Run) briefWrites() string {
 	var by []string
 	var readBack, exceptions bool
@@ -82,8 +89,7 @@ func (r Run) briefWrites() string {
 			continue
 		}
 		for _, f := range result.Tolerated {
-			// The wrong answers that a target lists are narrow, and are named as exceptions. Any other can be a loss.
-			if f.Anomaly.Name != checking.WrongAnswer || f.Known == nil || f.Known.Ref == "" {
+			if !slices.Contains(keepWrites, f.Anomaly.Name) {
 				return "may have been lost: the finding " + f.Signature + " was tolerated"
 			}
 		}

@@ -167,7 +167,7 @@ func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
 	if s.Shortened != "" {
 		gaps = append(gaps, checking.Unknownf("the load was not complete").Because(checking.TestedTooLittle))
 	}
-	if signature := e.firstNamed(s.Unproved); signature != "" {
+	if signature := e.firstNamed(s, s.Unproved); signature != "" {
 		gaps = append(gaps, checking.Unknownf("the tolerated finding %s is likely, but not proved", signature))
 	}
 	recorded := len(s.Complete)+len(s.Partial) > 0
@@ -198,22 +198,23 @@ func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
 // they are proved.
 func (e Expectation) match(s Summary) string {
 	if !strings.HasPrefix(string(e), lacks+":") {
-		return e.firstNamed(s.Signatures)
+		return e.firstNamed(s, s.Signatures)
 	}
 	unproved := func(signature string) bool { return slices.Contains(s.Unproved, signature) }
 	proved := slices.DeleteFunc(slices.Clone(s.Tolerated), unproved)
-	return e.firstNamed(slices.Concat(s.Signatures, proved))
+	return e.firstNamed(s, slices.Concat(s.Signatures, proved))
 }
 
-// firstNamed returns the first of some signatures that the expectation names, or "".
-func (e Expectation) firstNamed(signatures []string) string {
+// firstNamed returns the first of some signatures of a run that the expectation names, or "".
+func (e Expectation) firstNamed(s Summary, signatures []string) string {
 	kind, names, _ := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
 	for _, signature := range signatures {
 		isVariant := slices.ContainsFunc(wanted, func(w string) bool {
 			return strings.Contains(w, "/") && strings.HasPrefix(signature, w+"/") || w == path.Dir(signature)
 		})
-		if (history.KnownBug{Signatures: wanted}).Causes(signature) || kind == lacks && isVariant {
+		named := history.KnownBug{Signatures: wanted}.Causes
+		if named(signature) || slices.ContainsFunc(s.Formerly[signature], named) || (kind == lacks && isVariant) {
 			return signature
 		}
 	}

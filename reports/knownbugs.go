@@ -10,26 +10,41 @@ import (
 )
 
 // KnownBugs returns one line for each known bug that the run found, tolerated or avoided. The label describes the bug,
-// and the text lists the findings that were tolerated because of it.
+// and the text counts the findings that were tolerated because of it.
 func (r Run) KnownBugs() (lines []Line) {
-	findings := map[string][]string{}
+	type kind struct {
+		signature string
+		unproved  bool
+	}
+	kinds := map[string][]kind{} // by bug
+	counts := map[string]map[kind]int{}
 	for _, result := range r.Results {
 		for _, f := range result.Tolerated {
 			bug := checkers.KnownBugs(r.History, []checking.Result{{Tolerated: []checking.Finding{f}}})[0]
-			text := f.Signature
-			if f.Repeats > 0 {
-				text += fmt.Sprintf(" (%d times)", f.Repeats+1)
+			k := kind{f.Signature, f.Unproved}
+			if counts[bug] == nil {
+				counts[bug] = map[kind]int{}
 			}
-			if f.Unproved {
-				text += " (not proved)"
+			if counts[bug][k] == 0 {
+				kinds[bug] = append(kinds[bug], k)
 			}
-			if !slices.Contains(findings[bug], text) {
-				findings[bug] = append(findings[bug], text)
-			}
+			counts[bug][k] += 1 + f.Repeats
 		}
 	}
+
 	for _, bug := range checkers.KnownBugs(r.History, r.Results) {
-		lines = append(lines, Line{bug, strings.Join(findings[bug], ", ")})
+		var findings []string
+		for _, k := range kinds[bug] {
+			text := k.signature + " (once)"
+			if n := counts[bug][k]; n > 1 {
+				text = fmt.Sprintf("%s (%d times)", k.signature, n)
+			}
+			if k.unproved {
+				text += " (not proved)"
+			}
+			findings = append(findings, text)
+		}
+		lines = append(lines, Line{bug, strings.Join(findings, ", ")})
 	}
 	return lines
 }
@@ -60,4 +75,17 @@ func (r Run) unproved() (signatures []string) {
 	}
 	slices.Sort(signatures)
 	return signatures
+}
+
+// counts returns how often each signature showed, or nil if none did.
+func (r Run) counts() (counts map[string]int) {
+	for _, result := range r.Results {
+		for _, f := range slices.Concat(result.Findings, result.Tolerated) {
+			if counts == nil {
+				counts = map[string]int{}
+			}
+			counts[f.Signature] += 1 + f.Repeats
+		}
+	}
+	return counts
 }

@@ -62,6 +62,10 @@ type Summary struct {
 	KnownBugs  []string `json:"known_bugs,omitempty"`
 	// Tolerated has the signatures of the findings that do not count.
 	Tolerated []string `json:"tolerated,omitempty"`
+	// Counts says how often each of those signatures showed, and each of the tolerated ones.
+	Counts map[string]int `json:"counts,omitempty"`
+	// Formerly has, by signature, the broader ones that earlier releases gave that crash.
+	Formerly map[string][]string `json:"formerly,omitempty"`
 	// Unproved has those of the tolerated signatures for which no finding is certain.
 	Unproved []string `json:"unproved,omitempty"`
 	// Complete lists the checkers that saw and classified the whole history, and Partial has the reason for each one that
@@ -223,6 +227,8 @@ func (r Run) Summarize() Summary {
 			}
 		}
 	}
+	s.Counts = r.counts()
+	s.Formerly = FormerSignatures(r.Results)
 	s.Unproved = r.unproved()
 	s.Complete, s.Partial = r.completeness()
 	s.Subjects = r.subjects()

@@ -30,6 +30,8 @@ type Options struct {
 	// findings that a user has accepted are tolerated, and upstream bugs are not.
 	Accepted        []history.KnownBug
 	FailOnKnownBugs bool
+	// FailOnBugs are the IDs of known bugs and accepted findings that are not tolerated.
+	FailOnBugs []string
 	// Thresholds are limits on liveness.Failovers, in addition to those that the history lists; see
 	// liveness.CheckThreshold.
 	Thresholds []string

@@ -19,6 +19,10 @@ type Finding struct {
 	Signature string `json:"signature,omitempty"`
 	// Variant is the last part of the signature.
 	Variant string `json:"variant,omitempty"`
+	// Formerly has the broader signatures that earlier releases gave a crash. Files that list one still match it.
+	Formerly []string `json:"formerly,omitempty"`
+	// Precondition is the evidence of a known bug that the checker has found with the violation, if any.
+	Precondition history.Precondition `json:"precondition,omitempty"`
 	// Repeats is how many more violations with this signature the checker has counted.
 	Repeats int `json:"repeats,omitempty"`
 	// Known is the known bug that has this signature; nil if there is none.
@@ -37,6 +41,29 @@ type Finding struct {
 	// Proof are the events that show the violation, ordered by time. It is empty if the violation is that something did
 	// not happen.
 	Proof []Evidence `json:"proof,omitempty"`
+
+	// others are the repeats, as far as the checker has listed them; see [Finding.Repeat].
+	others []occurrence
+}
+
+// An occurrence is the node and the time of a violation.
+type occurrence struct {
+	node string
+	at   time.Duration
+}
+
+func (f Finding) occurrence() occurrence {
+	if len(f.Nodes) == 0 {
+		return occurrence{at: f.At}
+	}
+	return occurrence{f.Nodes[0], f.At}
+}
+
+// Repeat counts another violation with the same signature. Unlike a bare count, it lets the precondition of a known bug
+// be verified for that violation too.
+func (f *Finding) Repeat(other Finding) {
+	f.Repeats++
+	f.others = append(f.others, other.occurrence())
 }
 
 // Evidence is an operation or an observation in the proof of a [Finding].

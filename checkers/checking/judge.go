@@ -3,14 +3,10 @@ package checking
 import (
 	"cmp"
 	"context"
-	"maps"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/internal/excuse"
-	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -29,6 +25,7 @@ func Combine(rest Result, found ...Violation) Result {
 	}
 	r := found[0].Result
 	r.Findings, r.Tally, r.parts, r.rest = nil, rest.Tally, found, &rest
+	r.AnsweredRightly = rest.AnsweredRightly
 	for _, v := range found {
 		r.Findings = append(r.Findings, v.Findings...)
 	}
@@ -53,8 +50,8 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		counts := false
 		for i := range v.Findings {
 			f := &v.Findings[i]
-			f.identify(name, known)
-			counts = counts || !excuse.Tolerates(f.Known, o.FailOnKnownBugs)
+			known.identify(name, f)
+			counts = counts || !known.tolerates(f.Known)
 		}
 		if counts {
 			counted = append(counted, v)
@@ -69,6 +66,11 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 	if rest.Tally != nil {
 		rest.Tally = new(rest.Tally.tolerating(tolerated))
 	}
+	if why := excess(tolerated, rest.Tally, h.End()); why != "" {
+		rest.Verdict = Unknown
+		rest.Reason = TooFrequent
+		rest.Why = why
+	}
 	out := Combine(rest, counted...)
 	out.Checker, out.Took, out.Tolerated, out.parts, out.rest = r.Checker, r.Took, tolerated, nil, nil
 	switch stopped := slices.ContainsFunc(r.parts, func(v Violation) bool { return !v.Continued }); {
@@ -79,43 +81,6 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		out.Partial = cmp.Or(rest.withReason().Reason, rest.Partial)
 	}
 	return out.withReason()
-}
-
-// Tolerates reports whether a finding of the named checker matches a known bug that does not affect the verdict.
-func (o Options) Tolerates(h *history.History, checker string, f Finding) bool {
-	f.identify(checker, o.knownBugs(h))
-	return excuse.Tolerates(f.Known, o.FailOnKnownBugs)
-}
-
-// knownBugs returns the findings that the user accepts now, and the bugs that the run recorded.
-func (o Options) knownBugs(h *history.History) []history.KnownBug {
-	t, _ := h.Test()
-	return slices.Concat(o.Accepted, t.KnownBugs)
-}
-
-// tolerating moves an item from the checked ones to the excused ones for each tolerated violation.
-func (t Tally) tolerating(tolerated []Finding) Tally {
-	if len(tolerated) == 0 {
-		return t
-	}
-	excused := map[string]int{}
-	maps.Copy(excused, t.Excused)
-	for _, f := range tolerated {
-		excused[excuse.KnownBug.Name] += 1 + f.Repeats
-		t.Checked = max(0, t.Checked-1-f.Repeats)
-	}
-	t.Excused = excused
-	return t
-}
-
-// identify sets the signature of a finding, and the known bug that has it.
-func (f *Finding) identify(checker string, known []history.KnownBug) {
-	f.Signature = strings.TrimSuffix(checker+"/"+prose.Slug(f.Anomaly.Name)+"/"+f.Variant, "/")
-	if i := slices.IndexFunc(known, func(b history.KnownBug) bool {
-		return b.Avoided == "" && b.Causes(f.Signature)
-	}); i >= 0 {
-		f.Known = &known[i]
-	}
 }
 
 // checkSafely runs one checker, and turns a panic into Unknown.

@@ -92,6 +92,8 @@ type Result struct {
 	Took     time.Duration `json:"took_ns"`          // the duration of the check
 	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
+	// AnsweredRightly has the signatures of known wrong answers whose requests got the right answer at least once.
+	AnsweredRightly []string `json:"answered_rightly,omitempty"`
 	// Tally says how much was checked. A result cannot be valid if its tally has an undecided item, no checked one, or
 	// mostly excused ones. It may be nil if the checker stopped early, at a violation or an error. In Go,
 	// checkers.Registry.Run turns such a valid result into an unknown one.

@@ -52,7 +52,11 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 			found[0].Why += "; " + cmp.Or(r.Undecided, "the rest of the history was checked and has no other violation")
 		}
 	}
-	return checking.Combine(replayCoverage(r), found...)
+	rest := replayCoverage(r)
+	for _, variant := range r.AnsweredRightly {
+		rest.AnsweredRightly = append(rest.AnsweredRightly, "kv/"+prose.Slug(checking.WrongAnswer)+"/"+variant)
+	}
+	return checking.Combine(rest, found...)
 }
 
 func anomalyOf(f *replay.Finding) string {
@@ -195,7 +199,9 @@ func (s *replayCache) take(ctx context.Context, h *history.History, o checking.O
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	counts := func(f *replay.Finding) bool {
-		return !o.Tolerates(h, "kv", checking.Finding{Anomaly: checking.Anomaly{Name: anomalyOf(f)}, Variant: f.Variant})
+		return !o.Tolerates(h, "kv", checking.Finding{
+			Anomaly: checking.Anomaly{Name: anomalyOf(f)}, Variant: f.Variant, Precondition: f.Precondition,
+		})
 	}
 	left := s.replay
 	same := s.of == h && s.events == h.Len() && !slices.ContainsFunc(s.unproved, counts)
@@ -238,6 +244,8 @@ func contradictionResult(
 	}
 	r := t.Result(anomaly, f.Variant, prose.Printable(f.Why))
 	r.Findings[0].Unproved = f.Unproved
+	r.Findings[0].Precondition = f.Precondition
+	r.Findings[0].Repeats = f.Repeats
 	if len(f.Calls) == 0 {
 		r.Findings[0].From, r.Findings[0].At = h.End(), h.End()
 	}

@@ -30,7 +30,11 @@ func (c tree) Check(ctx context.Context, h *history.History) checking.Result {
 		if found, err = treeViolations(b, h, excuses, &coverage); err != nil {
 			return checking.Result{Verdict: checking.Unknown, Why: err.Error()}
 		}
-		return coverage.result(excuses)
+		r := coverage.result(excuses)
+		if coverage.sawParents {
+			r.AnsweredRightly = []string{"tree/" + prose.Slug(checking.IndexRegression) + "/" + afterParentDelete}
+		}
+		return r
 	})
 	return checking.Combine(rest, found...)
 }
@@ -62,19 +66,41 @@ func treeViolations(
 		}
 		coverage.add(calls)
 
-		v := treecheck.Check(b, calls, steady)
+		v := coverage.check(b, calls, steady)
 		if !b.Step(0) {
 			break
 		}
 		if v != nil {
 			wrong = checkutil.Group(wrong,
 				checking.Violation{Result: checkutil.WithCaveat(h, wrongTreeAnswer(h, root, len(calls), v))})
-		} else if proof := treecheck.Regression(calls); proof != nil {
+			continue
+		}
+		for _, proof := range treecheck.Regressions(calls) {
 			regressions = checkutil.Group(regressions, checking.Violation{Result: indexWentBack(h, root, len(calls), proof),
 				Continued: true})
 		}
 	}
 	return append(wrong, regressions...), nil
+}
+
+// afterParentDelete is the variant of a listing that overlooks the recursive delete of a shorter prefix.
+const afterParentDelete = "after-parent-delete"
+
+// check checks a tree. Until one needs a listing that takes account of the delete of a shorter prefix, it first assumes
+// that none does.
+func (t *treeCoverage) check(b *budget.Budget, calls []*treecheck.Call, steady treecheck.Steady) *treecheck.Violation {
+	assume := func(overlooks bool) *treecheck.Violation {
+		for _, call := range calls {
+			call.OverlooksParents = overlooks
+		}
+		return treecheck.Check(b, calls, steady)
+	}
+	if !t.sawParents && assume(true) == nil {
+		return nil
+	}
+	v := assume(false)
+	t.sawParents = t.sawParents || v == nil && b.Step(0)
+	return v
 }
 
 // treesOf returns the roots of the trees in the order of their first calls, and the calls on each.
@@ -155,6 +181,7 @@ type verbUse struct {
 type treeCoverage struct {
 	trees, answers, refusals, blocking int
 	wrote, read                        bool
+	sawParents                         bool // see [treeCoverage.check]
 	succeeded                          map[verbUse]bool
 }
 

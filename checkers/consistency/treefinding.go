@@ -48,7 +48,7 @@ func indexWentBack(h *history.History, root string, whole int, proof []*treechec
 	earlier, later := proof[0], proof[2]
 	why := fmt.Sprintf("the index of listing %s went back from %d to %d at %s, after a shorter prefix was deleted",
 		prose.Quote(root+later.Request.Ops[0].Key), earlier.Answer.Index, later.Answer.Index, prose.Seconds(later.End))
-	return treeResult(h, root, whole, checking.Anomaly{Name: checking.IndexRegression, Why: why}, "after-parent-delete",
+	return treeResult(h, root, whole, checking.Anomaly{Name: checking.IndexRegression, Why: why}, afterParentDelete,
 		proof)
 }
 

@@ -303,6 +303,8 @@ type leaseViolation struct {
 	ops     []history.Op
 	// early marks an expiry before the TTL was over. ops are then the call that set the TTL, and the evidence.
 	early bool
+	// precondition is that of the known bug that can explain it, if any.
+	precondition history.Precondition
 }
 
 // broken looks for safety violations, which no state of the cluster excuses.
@@ -426,5 +428,7 @@ func (l *grantedLease) invalid(f *leaseViolation) checking.Result {
 	for _, op := range f.ops {
 		t.Add(op, prose.Quote(prose.Operation(op)))
 	}
-	return t.Result(checking.BrokenLease, f.variant, fmt.Sprintf("%s (value %d) %s", prose.Key(l.key), l.value, f.why))
+	r := t.Result(checking.BrokenLease, f.variant, fmt.Sprintf("%s (value %d) %s", prose.Key(l.key), l.value, f.why))
+	r.Findings[0].Precondition = f.precondition
+	return r
 }

@@ -33,25 +33,13 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 	if l.once && l.last.Call.At < e.Gone {
 		e.Alive = max(e.Alive, l.last.Call.At)
 	}
-	switch excuses.Explain(e) {
-	case excuse.DeposedRevoke, excuse.DeposedRenewal:
-		f.why += "; leadership had just changed, and a deposed leader can still renew or end leases"
-		f.variant += "-in-handover"
-	case excuse.LatePromotion:
-		f.why += "; a leader had been held until it was deposed, and may have started its timers only then"
-		f.variant += "-in-handover"
-	case excuse.RetriedExpiry:
-		f.why += "; the leader had been deposed or had tried to hand over, and now retries the expiries that failed then"
-		f.variant += "-on-retry"
-	case excuse.LateRenewal:
-		f.why += "; the session's end may already have been proposed when the renewal came"
-		f.variant += "-after-late-renewal"
-	case excuse.ExpiryDuringRenewal:
-		f.why += "; the lease fell due while the keep-alive was in flight"
-		f.variant += "-during-renewal"
-	default:
+	rule := excuses.Explain(e)
+	if rule == nil {
 		return false
 	}
+	f.why += "; " + rule.Clause
+	f.variant += "-" + rule.Variant
+	f.precondition = rule.Precondition()
 	return true
 }
 

@@ -8,7 +8,7 @@ func Checkers() map[string]checking.Entry {
 		"log": {
 			About: "no node logs a panic, data corruption or a data race",
 			Live:  checking.LiveNotes,
-			New:   func(checking.Options, string) checking.Checker { return logs{} },
+			New:   func(o checking.Options, _ string) checking.Checker { return logs{live: o.Live} },
 			Facts: checking.Facts{
 				Subject:      checking.CleanLogs,
 				Internal:     true,

@@ -2,7 +2,6 @@ package liveness
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -37,7 +36,7 @@ const (
 )
 
 // Exits returns the first few exits of each node that the results do not account for, with their last log lines. A
-// panic accounts for the exit that follows it, even if it is tolerated, and a failure to restart for those of its node.
+// crash accounts for the exit that it caused, even if it is tolerated, and a failure to restart for those of its node.
 // An injected error accounts for a deliberate exit.
 func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 	notes, excuses := h.Notes(), excuse.For(h)
@@ -46,9 +45,15 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 		reported = append(reported, r.Findings...)
 		tolerated = append(tolerated, r.Tolerated...)
 	}
-	isFinding := func(logged checking.Finding) bool {
+	panicked := func(e history.Said[history.Exit]) bool {
+		c, ok := excuses.CauseOf(e)
+		if !ok {
+			return false
+		}
+		cause := crashFinding(h, c, excuses)
 		return slices.ContainsFunc(slices.Concat(reported, tolerated), func(f checking.Finding) bool {
-			return f.Anomaly.Name == logged.Anomaly.Name && f.Variant == logged.Variant
+			sameVariant := f.Variant == cause.Variant || slices.Contains(cause.Formerly, panicPrefix+f.Variant)
+			return f.Anomaly.Name == checking.Panic && sameVariant
 		})
 	}
 
@@ -57,8 +62,7 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 		cannotRestart := slices.ContainsFunc(reported, func(f checking.Finding) bool {
 			return f.Anomaly.Name == checking.NoRestart && slices.Contains(f.Nodes, e.Node)
 		})
-		panicked := slices.ContainsFunc(panicsBefore(e, notes, excuses), isFinding)
-		if panicked || cannotRestart || excuses.ExitedOnPurpose(e) || listed[e.Node] == exitsPerNode {
+		if panicked(e) || cannotRestart || excuses.ExitedOnPurpose(e) || listed[e.Node] == exitsPerNode {
 			continue
 		}
 
@@ -72,29 +76,14 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 	return exits
 }
 
-// unexplainedExits returns the exits of nodes, except those that follow a panic that is tolerated or accepted, and
-// deliberate ones after an injected error.
+// unexplainedExits returns the exits of nodes, except those that a tolerated or accepted crash caused, and deliberate
+// ones after an injected error.
 func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Ledger) []history.Said[history.Exit] {
-	notes := h.Notes()
-	return slices.DeleteFunc(slices.Clone(notes.Exits), func(e history.Said[history.Exit]) bool {
-		for _, f := range panicsBefore(e, notes, excuses) {
-			if o.Tolerates(h, "log", f) {
-				excuses.Count(excuse.ToleratedPanic, e.Index)
-				return true
-			}
+	return slices.DeleteFunc(slices.Clone(h.Notes().Exits), func(e history.Said[history.Exit]) bool {
+		if c, ok := excuses.CauseOf(e); ok && o.Tolerates(h, "log", crashFinding(h, c, excuses)) {
+			excuses.Count(excuse.ToleratedPanic, e.Index)
+			return true
 		}
 		return excuses.ExitedOnPurpose(e)
 	})
-}
-
-// panicsBefore classifies the alarms that may have caused an exit. A report of a data race ends no process.
-func panicsBefore(e history.Said[history.Exit], notes *history.Notes, excuses *excuse.Ledger) []checking.Finding {
-	var panics []checking.Finding
-	for _, a := range notes.Alarms {
-		if excuse.ExitFollows(a, e) && !strings.HasPrefix(a.What.What, dataRace) {
-			panics = append(panics,
-				checking.Finding{Anomaly: checking.Anomaly{Name: checking.Panic}, Variant: variantOf(a, excuses)})
-		}
-	}
-	return panics
 }

@@ -3,57 +3,61 @@ package liveness
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/crash"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// logs looks for log lines in which a node reports a serious problem: a panic, a data race, or corrupted data. No
-// fault excuses these, except that servers may panic when their disk fails, or when they join too early.
-type logs struct{}
+// logs looks for log lines in which a node reports a serious problem: a crash, a data race, or corrupted data. No
+// fault excuses these, except that servers may give up when their disk fails, or when they join too early.
+type logs struct{ live bool }
 
-func (logs) Check(_ context.Context, h *history.History) checking.Result {
+func (c logs) Check(_ context.Context, h *history.History) checking.Result {
 	notes := h.Notes()
-	var bad []history.Said[history.Alarm]
-	excuses := excuse.For(h)
-	for i, a := range notes.Alarms {
-		if a.What.What == dataRace && summedUp(a.Node, notes.Alarms[i+1:]) {
-			continue
-		}
-		if excuses.GaveUp(a) {
-			continue
-		}
-		mistake := strings.HasPrefix(a.What.What, dataRace) || a.What.What == "memory error" // no disk fault excuses these
-		if mistake || !excuses.Excuses(a.Index, a.Node, a.At, a.At, excuse.FailedDisk, excuse.EarlyJoin) {
-			bad = append(bad, a)
-		}
-	}
-	// The history has only the alarms of a log. Each is an item, and so are the lines before, between and after them.
-	tally := checking.NewTally(max(1, len(notes.MembersAt(-1)))+2*len(notes.Alarms), "log section", excuses.Take())
 	// An attached cluster gets the checker leader exactly if its logs can be read.
 	if t := notes.Test; len(notes.Alarms) == 0 && (t == nil || t.Attached && !slices.Contains(t.Checkers, "leader")) {
 		return checking.Uncheckedf("the members' logs were not read")
 	}
+
+	excuses := excuse.For(h)
+	all := crash.All(notes)
+	var bad []crash.Crash
+	undecided := 0
+	for _, one := range all {
+		switch {
+		case c.live && one.Pending(notes, h.End()): // it has no signature yet
+		case excuses.GaveUp(one):
+		case mayBeRefusal(h, one):
+			undecided++
+		default:
+			bad = append(bad, one)
+		}
+	}
+
+	// The history has only the crashes in a log. The sections before, between and after them are items too.
+	sections := max(1, len(notes.MembersAt(-1))) + 2*len(all)
+	tally := checking.NewTally(sections, "log section", excuses.Take()).WithUndecided(undecided)
 	pass := func(why string) checking.Result {
 		return checkutil.UnlessLost(tally.Passf("%s%s", why, expectedGaps(notes)), notes,
 			history.GapInLog, history.GapInAlarms)
 	}
 	if len(bad) == 0 {
 		why := "no panics or corruption alarms in the logs"
-		if n := len(notes.Alarms); n > 0 {
-			why += fmt.Sprintf(", except for %s of nodes whose disk failed", prose.Count(n, "line"))
+		if n := len(all) - undecided; n > 0 {
+			why += fmt.Sprintf(", except for %s of nodes whose disk failed", prose.Count(n, "alarm"))
 			if len(notes.EarlyExits) > 0 || tally.Excused[excuse.InheritedID.Name] > 0 {
 				why += " or that joined too early"
 			}
 		}
 		return pass(why)
 	}
+
 	first := bad[0]
 	if _, loaded := notes.Phase(history.PhaseLoad); !loaded && notes.Test != nil {
 		return checking.Result{Reason: checking.NotServing, Ops: []int{first.Index},
@@ -62,25 +66,72 @@ func (logs) Check(_ context.Context, h *history.History) checking.Result {
 				"and configuration", prose.Quote(first.Node), prose.Quote(first.What.What),
 				prose.LogLine(first.What.Line))}
 	}
+	return checking.Combine(pass("no other panics or corruption alarms in the logs"), crashViolations(h, bad, excuses)...)
+}
+
+// mayBeRefusal reports whether a crash is an exception with which a member may have rightly refused to run, as on
+// damaged data. That is how a program in Python or Java exits on any error, so the exception itself proves no bug.
+func mayBeRefusal(h *history.History, c crash.Crash) bool {
+	exits := h.Notes().Exits
+	i := slices.IndexFunc(exits, func(e history.Said[history.Exit]) bool { return e.Node == c.Node && e.Index > c.Index })
+	return c.What.What == history.AlarmException && i >= 0 && excuseExit(h, exits[i]) != ""
+}
+
+// crashViolations returns a violation for each distinct crash.
+func crashViolations(h *history.History, crashes []crash.Crash, excuses *excuse.Ledger) (found []checking.Violation) {
 	var lines []Exit
-	for _, a := range bad[:min(len(bad), 3)] {
-		lines = append(lines, Exit{Node: a.Node, At: a.At, Index: a.Index, Log: []string{a.What.Line}})
+	for _, c := range crashes[:min(len(crashes), 3)] {
+		lines = append(lines, Exit{Node: c.Node, At: c.At, Index: c.Index, Log: []string{c.What.Line}})
 	}
-	var found []checking.Violation
-	for _, a := range bad {
-		r := checking.Result{Verdict: checking.Invalid, Ops: []int{a.Index}, Attach: checking.Attach(KindAlarms, lines),
-			Why: fmt.Sprintf(
-				"%s logged a %s at %s: %s", prose.Quote(a.Node), prose.Quote(a.What.What), prose.Seconds(a.At),
-				prose.LogLine(a.What.Line))}
-		if more := len(bad) - 1; more > 0 {
-			r.Why += fmt.Sprintf("; and %s more", prose.Count(more, "line"))
+	attached := checking.Attach(KindAlarms, lines)
+
+	for _, c := range crashes {
+		f := crashFinding(h, c, excuses)
+		if more := len(crashes) - 1; more > 0 {
+			f.Anomaly.Why += fmt.Sprintf("; and %s more", prose.Count(more, "alarm"))
 		}
-		r.Findings = []checking.Finding{checking.NewFinding(checking.Anomaly{Name: checking.Panic, Why: r.Why}, "",
-			checkutil.Observation(a.Index, a.Node, a.At, "logged a "+prose.Quote(a.What.What)).AsCulprit())}
-		r.Findings[0].Variant = variantOf(a, excuses)
-		found = checkutil.Group(found, checking.Violation{Result: r, Continued: true})
+		found = checkutil.Group(found, checking.Violation{Continued: true, Result: checking.Result{
+			Verdict: checking.Invalid, Why: f.Anomaly.Why, Ops: []int{c.Index}, Attach: attached,
+			Findings: []checking.Finding{f},
+		}})
 	}
-	return checking.Combine(pass("no other panics or corruption alarms in the logs"), found...)
+	return found
+}
+
+// panicPrefix begins the signatures of the checker log.
+const panicPrefix = "log/" + checking.Panic + "/"
+
+// crashFinding describes a crash. It has the variant that the target gave it, unless the history lacks the precondition
+// of that known bug. Any other crash is named by its place.
+func crashFinding(h *history.History, c crash.Crash, excuses *excuse.Ledger) checking.Finding {
+	why := fmt.Sprintf("%s logged a %s at %s", prose.Quote(c.Node), prose.Quote(c.What.What), prose.Seconds(c.At))
+	if frames := c.Stack.Frames; len(frames) > 0 {
+		why += " in " + prose.Printable(frames[0])
+	}
+	why += ": " + prose.LogLine(c.What.Line)
+	f := checking.NewFinding(checking.Anomaly{Name: checking.Panic, Why: why}, "",
+		checkutil.Observation(c.Index, c.Node, c.At, "logged a "+prose.Quote(c.What.What)).AsCulprit())
+
+	f.Variant = c.Named()
+	t, _ := h.Test()
+	lacksEvidence := slices.ContainsFunc(t.KnownBugs, func(b history.KnownBug) bool {
+		return b.Ref != "" && b.When != "" && b.Causes(panicPrefix+f.Variant) && !excuses.Meets(b.When, c.Node, c.At)
+	})
+	if f.Variant == "" || lacksEvidence {
+		f.Variant = c.Variant()
+		f.Formerly = formerSignatures(panicPrefix, f.Variant, c.FormerVariants())
+	}
+	return f
+}
+
+// formerSignatures returns the signatures of those former variants that differ from the current one.
+func formerSignatures(prefix, variant string, former []string) (signatures []string) {
+	for _, v := range former {
+		if v != variant && v != "" && !slices.Contains(signatures, prefix+v) {
+			signatures = append(signatures, prefix+v)
+		}
+	}
+	return signatures
 }
 
 // expectedGaps returns a clause for each of the first few reasons why parts of the logs were left out.
@@ -95,51 +146,6 @@ func expectedGaps(notes *history.Notes) string {
 		}
 	}
 	return strings.Join(clauses, "")
-}
-
-// dataRace is the alarm for the first line of a race report. A second alarm follows, with the functions in parentheses,
-// unless the report is cut off.
-const dataRace = "data race"
-
-// summedUp reports whether a node's next alarm names the functions of a race.
-func summedUp(node string, later []history.Said[history.Alarm]) bool {
-	i := slices.IndexFunc(later, func(a history.Said[history.Alarm]) bool { return a.Node == node })
-	return i >= 0 && strings.HasPrefix(later[i].What.What, dataRace+" (")
-}
-
-var (
-	// message matches the message of a JSON log line, which may be cut off.
-	message = regexp.MustCompile(`"(?:msg|message|@message)":"((?:[^"\\]|\\.)*)`)
-	// varying matches words with digits, which differ from run to run: times, indices, addresses and node names.
-	// It also matches the month of a date.
-	varying = regexp.MustCompile(`\w*\d\w*|\b(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) +\d+\b`)
-)
-
-// preconditions has the variants of alarms that are a known bug only after certain events.
-var preconditions = map[string]*excuse.Rule{
-	"database-ahead-of-snapshot": excuse.RestartedLeader, "received-snapshot-is-gone": excuse.SecondSnapshot,
-	"own-id-is-unknown": excuse.RemovedMember,
-}
-
-// variantOf returns the variant that the target gave an alarm, or else the gist of its line.
-func variantOf(a history.Said[history.Alarm], excuses *excuse.Ledger) string {
-	kind, variant, named := strings.Cut(a.What.What, "(")
-	if named && kind == dataRace+" " {
-		return "warning-data-race/" + prose.Slug(variant) // see [history.KnownBug.Causes]
-	}
-	if rule := preconditions[prose.Slug(variant)]; named && (rule == nil || excuses.Covers(rule, a.Node, a.At, a.At)) {
-		return prose.Slug(variant)
-	}
-	return gist(a.What.Line)
-}
-
-// gist returns the first words of a log line that are the same in every run, for a signature.
-func gist(line string) string {
-	if m := message.FindStringSubmatch(line); m != nil {
-		line = m[1]
-	}
-	words := strings.Split(prose.Slug(varying.ReplaceAllString(line, " ")), "-")
-	return strings.Join(words[:min(len(words), 12)], "-")
 }
 
 // KindAlarms marks an attachment of type []Exit: the log lines in which nodes reported a serious problem.

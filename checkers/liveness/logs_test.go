@@ -35,7 +35,9 @@ func TestLogs(t *testing.T) {
 	require.Contains(t, r.Why, "during launch")
 
 	h = &history.History{}
-	checktest.AddFault(t, h, "disk-error", history.Impact{Disk: []string{"n1"}, Down: []string{"n1"}}, 1, 9, func() { alarm(h, 5) })
+	checktest.AddFault(t, h, "disk-error", history.Impact{Disk: []string{"n1"}, Down: []string{"n1"}}, 1, 9, func() {
+		checktest.AddNote(t, h, 5, history.Observer, history.FAlarm, "n1", history.Alarm{What: "panic", Line: "panic: input/output error"})
+	})
 	require.Equal(t, checking.Valid, checktest.Check(t, "log", h).Verdict, "a server may take a bad disk for its end")
 }
 
@@ -117,7 +119,7 @@ func TestPanicsWithoutTheirPrecondition(t *testing.T) {
 		for node, want := range map[string]checking.Verdict{"n1": checking.Valid, "n2": checking.Invalid} {
 			h := &history.History{}
 			checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{
-				Nodes: []string{"n1", "n2"}, KnownBugs: []history.KnownBug{{Signatures: []string{"log/panic/" + prose.Slug(variant)}, Tolerated: true}},
+				Nodes: []string{"n1", "n2"}, KnownBugs: []history.KnownBug{{Ref: "db#1", Signatures: []string{"log/panic/" + prose.Slug(variant)}, Tolerated: true}},
 			})
 			checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
 			cause(h)
@@ -126,5 +128,43 @@ func TestPanicsWithoutTheirPrecondition(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, want, checking.Worst(results), "%s at %s", variant, node)
 		}
+	}
+}
+
+func TestCrashesAreNamedByTheirPlace(t *testing.T) {
+	const (
+		line     = "panic: runtime error: invalid memory address or nil pointer dereference"
+		former   = "log/panic/panic-runtime-error-invalid-memory-address-or-nil-pointer-dereference"
+		inGet    = "log/panic/nil-dereference/kv-get"
+		inRenew  = "log/panic/nil-dereference/lease-renew"
+		oldStack = "example.com/db/lease.Renew(...)" // an earlier release recorded only the last lines
+	)
+	h := &history.History{}
+	checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
+	checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
+	checktest.AddNote(t, h, 1, history.Observer, history.FAlarm, "n1", history.Alarm{What: "panic", Line: line})
+	require.Equal(t, checking.Valid, logs{live: true}.Check(t.Context(), h).Verdict, "its stack may still come")
+	checktest.AddNote(t, h, 2, history.Observer, history.FBacktrace, "n1", history.Backtrace{Frames: []string{"kv.Get"}})
+	checktest.AddNote(t, h, 3, history.Observer, history.FExit, "n1", history.Exit{})
+	require.Equal(t, checking.Invalid, logs{live: true}.Check(t.Context(), h).Verdict)
+	checktest.AddNote(t, h, 4, history.Observer, history.FAlarm, "n2", history.Alarm{What: "panic", Line: line})
+	checktest.AddNote(t, h, 5, history.Observer, history.FExit, "n2", history.Exit{Log: []string{line, "goroutine 7 [running]:", oldStack}})
+
+	for accepted, counted := range map[string][]string{"log/panic/x": {inGet, inRenew}, inGet: {inRenew}, former: nil} {
+		o := checking.Options{Accepted: []history.KnownBug{{Signatures: []string{accepted}, Tolerated: true}}}
+		require.Equal(t, counted, checktest.Signatures(o.Judge(t.Context(), "log", logs{}, h).Findings), accepted)
+		require.Len(t, unexplainedExits(o, h, excuse.For(h)), len(counted), accepted)
+	}
+}
+
+// A program in Python or Java exits with an exception also if it rightly refuses to run.
+func TestAnExceptionThatMayBeARefusal(t *testing.T) {
+	for line, want := range map[string]checking.Verdict{
+		"KeyError: 'k'": checking.Invalid, "OSError: [Errno 98] Address already in use": checking.Unknown,
+	} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 1, history.Observer, history.FAlarm, "n1", history.Alarm{What: history.AlarmException, Line: line})
+		checktest.AddNote(t, h, 2, history.Observer, history.FExit, "n1", history.Exit{Log: []string{line}})
+		require.Equal(t, want, checktest.Check(t, "log", h).Verdict, line)
 	}
 }

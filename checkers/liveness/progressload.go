@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/crash"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -185,8 +186,8 @@ func remedy(h *history.History, period interval, otherwise string) string {
 	failed, kinds, example := 0, map[string]int{}, ""
 	for _, text := range slices.Sorted(maps.Keys(errs)) {
 		failed += errs[text]
-		kinds[gist(text)] += errs[text]
-		if kinds[gist(text)] > kinds[gist(example)] {
+		kinds[crash.Gist(text)] += errs[text]
+		if kinds[crash.Gist(text)] > kinds[crash.Gist(example)] {
 			example = text
 		}
 	}

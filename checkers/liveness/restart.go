@@ -8,6 +8,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/crash"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -16,8 +17,8 @@ import (
 // minStarts is how many starts of a member must fail on the healed cluster to show that it cannot start.
 const minStarts = 3
 
-// unreadableWAL is the variant of a failed start that is a known bug only after [excuse.OlderSnapshot].
-const unreadableWAL = "failed-to-read-wal-cannot-be-repaired"
+// noRestartPrefix begins the signatures of members that cannot start.
+const noRestartPrefix = "recovery/no-restart/"
 
 // judgeExits checks the recovery of a healed cluster whose nodes exited unexpectedly. A member that exits at every
 // start until the recovery time is over is a violation, unless [excuseExit] finds a reason.
@@ -70,10 +71,11 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		}
 		proof[0].Culprit = true
 		f := checking.NewFinding(checking.Anomaly{Name: checking.NoRestart, Why: r.Why}, "", proof...)
-		f.Variant = gist(line)
-		if f.Variant == unreadableWAL && excuses.Covers(excuse.OlderSnapshot, node, first.At, first.At) {
-			f.Variant = "older-snapshot-saved-last"
+		f.Variant = crash.Masked(line)
+		if c, ok := excuses.CauseOf(last); ok {
+			f.Variant = c.Variant()
 		}
+		f.Formerly = formerSignatures(noRestartPrefix, f.Variant, []string{crash.Gist(line)})
 		r.Verdict, r.Ops, r.Findings = checking.Invalid, f.Events(), []checking.Finding{f}
 	}
 	return r

@@ -28,8 +28,9 @@ func takeOutdated(h *history.History, seen map[logPosition][]ObservedState) (fou
 
 	for _, part := range slices.Sorted(maps.Keys(differ)) {
 		r := divergenceResult(h, whole, differ[part])
-		r.Why += "; a node had installed a snapshot that was behind its log"
-		r.Findings[0].Variant += "-after-outdated-snapshot"
+		r.Why += "; " + excuse.OutdatedSnapshot.Clause
+		r.Findings[0].Variant += "-" + excuse.OutdatedSnapshot.Variant
+		r.Findings[0].Precondition = excuse.OutdatedSnapshot.Precondition()
 		found = append(found, checking.Violation{Result: r, Continued: true})
 	}
 	return found

@@ -23,14 +23,14 @@ func (w *world) compare(c call, want mvcc.Result) string {
 			return got
 		}
 		note := func(variant, format string) {
-			met = met.with(&Finding{
+			met = met.counting(&Finding{
 				Variant: variant, Passed: true, Mild: true, Calls: proof(c),
 				Why: fmt.Sprintf(format, c.Node, op, seconds(c.End), why),
 			})
 		}
 		got = withLeases(*op.Range, got, want)
 		if want.Differs(op, got) == "" {
-			note(keysOnlyWithoutLease, "%s omitted a key's lease from the keys-only answer to \"%s\" at %s (etcd#22209): %s")
+			note(keysOnlyWithoutLease, "%s omitted a key's lease from the keys-only answer to \"%s\" at %s: %s")
 			return got
 		}
 		if limitedBeforeSorting(op, got, want) {
@@ -83,7 +83,7 @@ func withLeases(q mvcc.Range, got, want mvcc.Result) mvcc.Result {
 // reads no more than these if a range has a sort target, but neither a direction nor bounds on revisions.
 func limitedBeforeSorting(op mvcc.Op, got, want mvcc.Result) bool {
 	q := op.Range
-	if !q.DefaultOrder || q.Descending || bounded(q) || !want.More {
+	if !limitMayPrecedeSort(q, want) {
 		return false
 	}
 	byKey := slices.SortedFunc(slices.Values(want.Unlimited()), func(a, b mvcc.KV) int {
@@ -92,6 +92,10 @@ func limitedBeforeSorting(op mvcc.Op, got, want mvcc.Result) bool {
 	early, err := mvcc.Holding(firstRevision, byKey[:q.Limit+1]).Apply(op)
 	early.Count = want.Count
 	return err == nil && early.Differs(op, got) == ""
+}
+
+func limitMayPrecedeSort(q *mvcc.Range, want mvcc.Result) bool {
+	return q.DefaultOrder && !q.Descending && !bounded(q) && want.More
 }
 
 // bounded reports whether a range filters keys by their revisions.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Finding is a contradiction.
@@ -20,6 +22,10 @@ type Finding struct {
 	Stale bool
 	// Variant names the kind of contradiction, in words joined by hyphens. It may be empty.
 	Variant string
+	// Precondition is that of the known bug that can explain it, if any.
+	Precondition history.Precondition
+	// Repeats counts the later contradictions of the same kind.
+	Repeats int
 	// Passed reports that the check continued, so this finding hides no other.
 	Passed bool
 	// Mild marks a known wrong answer to one kind of request, which need not end a run.
@@ -45,8 +51,6 @@ const (
 	wrongLeaseKeys      = "wrong-lease-keys"
 	earlyExpiry         = "early-expiry"
 	earlyInHandover     = "early-expiry-in-handover"
-	earlyAfterReuse     = "early-expiry-of-reused-id"
-	earlyDuringRenewal  = "early-expiry-during-renewal"
 	compactionIgnored   = "compaction-ignored"
 	futureCompaction    = "compaction-of-future-revision"
 	refusedWriteApplied = "refused-write-applied"
@@ -64,7 +68,8 @@ const (
 	putBeforeNestedDelete   = "accepted-put-before-nested-delete"
 )
 
-// findings holds the first finding of each variant. Worlds share it, so it is never changed in place.
+// findings holds the first finding of each kind: a variant with one precondition, or none.
+// Worlds share it, so it is never changed in place.
 type findings []*Finding
 
 func (all findings) of(variant string) *Finding {
@@ -74,31 +79,55 @@ func (all findings) of(variant string) *Finding {
 	return nil
 }
 
-// with adds the findings whose variants are new, and ignores nil. A finding that stopped the check replaces one of the
-// same variant that did not.
+// like returns the index of the finding of the same kind as f, or -1.
+func (all findings) like(f *Finding) int {
+	return slices.IndexFunc(all, func(other *Finding) bool {
+		return other.Variant == f.Variant && other.Precondition == f.Precondition
+	})
+}
+
+// with adds the findings whose kinds are new, and ignores nil. A finding that stopped the check replaces one of the
+// same kind that did not.
 func (all findings) with(more ...*Finding) findings {
 	for _, f := range more {
 		if f == nil {
 			continue
 		}
-		switch first := all.of(f.Variant); {
-		case first == nil:
+		switch i := all.like(f); {
+		case i < 0:
 			all = append(slices.Clip(all), f)
-		case first.Passed && !f.Passed:
+		case all[i].Passed && !f.Passed:
 			all = slices.Clone(all)
-			all[slices.Index(all, first)] = f
+			all[i] = f
 		}
 	}
 	return all
 }
 
-func (all findings) common(others findings) findings {
-	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.of(f.Variant) == nil })
+// counting is like with, but for findings about other calls than those of the list. It counts the repeats.
+func (all findings) counting(more ...*Finding) findings {
+	for _, f := range more {
+		i := all.like(f)
+		if i < 0 || all[i].Passed && !f.Passed {
+			all = all.with(f)
+			continue
+		}
+		first := *all[i]
+		first.Repeats += 1 + f.Repeats
+		all = slices.Clone(all)
+		all[i] = &first
+	}
+	return all
 }
 
-// without returns the findings whose variants are not among the others.
+// common returns the findings whose kinds are among the others too.
+func (all findings) common(others findings) findings {
+	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.like(f) < 0 })
+}
+
+// without returns the findings whose kinds are not among the others.
 func (all findings) without(others findings) findings {
-	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.of(f.Variant) != nil })
+	return slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return others.like(f) >= 0 })
 }
 
 // stopped reports whether any finding stopped the check.
@@ -106,11 +135,11 @@ func (all findings) stopped() bool {
 	return slices.ContainsFunc(all, func(f *Finding) bool { return !f.Passed })
 }
 
-// earliestOf keeps, for each variant, the finding whose culprit ended first, and sorts them by that time.
+// earliestOf keeps, for each kind, the finding whose culprit ended first, and sorts them by that time.
 func earliestOf(all []*Finding) findings {
 	all = slices.DeleteFunc(all, func(f *Finding) bool { return f == nil })
 	slices.SortStableFunc(all, func(a, b *Finding) int {
 		return cmp.Compare(a.Calls[len(a.Calls)-1].End, b.Calls[len(b.Calls)-1].End)
 	})
-	return findings{}.with(all...)
+	return findings{}.counting(all...)
 }

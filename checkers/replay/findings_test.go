@@ -250,3 +250,8 @@ func TestLongestExtensionOfALease(t *testing.T) {
 	require.EqualValues(t, 3, fast.longestExtension(10), "the election timeout is 1.5 s on the members' clocks")
 	require.EqualValues(t, 5, fast.longestExtension(1500))
 }
+
+const (
+	earlyAfterReuse    = "early-expiry-of-reused-id"
+	earlyDuringRenewal = "early-expiry-during-renewal"
+)

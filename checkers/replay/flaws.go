@@ -26,10 +26,10 @@ func checkRequests(calls []call, run conditions) (found findings) {
 		switch {
 		case c.Kind == history.OK:
 			for _, flaw := range slices.DeleteFunc(c.Op.Flaws(), configurable) {
-				found = found.with(acceptedFlaw(c, flaw)...)
+				found = found.counting(acceptedFlaw(c, flaw)...)
 			}
 		case c.refused(flawReasons...) && !configurable(c.Err) && !slices.Contains(c.Op.Flaws(), c.Err):
-			found = found.with(wrongRefusal(c, "that error does not apply to the request"))
+			found = found.counting(wrongRefusal(c, "that error does not apply to the request"))
 		}
 	}
 	return found
@@ -46,16 +46,21 @@ func acceptedFlaw(c call, flaw string) (found findings) {
 		return findings{finding("", "")}
 	}
 	for _, o := range c.Op.Overlaps() {
-		variant := ""
-		switch {
-		case openEnded(o.Earlier) || openEnded(o.Later):
-			variant = putInOpenEndedDelete
-		case o.Siblings && o.Later.Delete != nil:
-			variant = putBeforeNestedDelete
-		}
-		found = found.with(finding(variant, fmt.Sprintf(": it has both \"%s\" and \"%s\"", o.Earlier, o.Later)))
+		why := fmt.Sprintf(": it has both \"%s\" and \"%s\"", o.Earlier, o.Later)
+		found = found.with(finding(overlapVariant(o), why))
 	}
 	return found
+}
+
+// overlapVariant returns the variant of the known bug that overlooks an overlap, or "".
+func overlapVariant(o mvcc.Overlap) string {
+	switch {
+	case openEnded(o.Earlier) || openEnded(o.Later):
+		return putInOpenEndedDelete
+	case o.Siblings && o.Later.Delete != nil:
+		return putBeforeNestedDelete
+	}
+	return ""
 }
 
 func openEnded(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }

@@ -42,22 +42,15 @@ func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *call
 	default:
 		return nil
 	}
-	switch {
-	case rule == excuse.ExpiryDuringRenewal:
-		f.Variant = earlyDuringRenewal
-		f.Why += "; the lease fell due while the keep-alive was in flight"
-	case rule == excuse.LatePromotion:
-		f.Variant = earlyInHandover
-		f.Why += "; a leader had been held until it was deposed, and may have started its timers only then"
-	case rule != nil:
-		f.Variant = earlyInHandover
-		f.Why += "; leadership had just changed, and a deposed leader can still renew or end leases"
-	case s.endedByPredecessor(l, promise, gone):
-		f.Variant = earlyAfterReuse
-		f.Why += "; an earlier lease with this ID was due to expire then"
-	default:
+	if rule == nil && s.endedByPredecessor(l, promise, gone) {
+		rule = excuse.ReusedLeaseID
+	}
+	if rule == nil {
 		return nil
 	}
+	f.Variant = earlyExpiry + "-" + rule.Variant
+	f.Why += "; " + rule.Clause
+	f.Precondition = rule.Precondition()
 	return promise
 }
 

@@ -29,12 +29,13 @@ type plan struct {
 	ambiguous       map[int64]ambiguity
 	mergedAt        int64 // the last revision at which worlds were merged or dropped untried
 	wrongReads      findings
+	right           rightAnswers
 }
 
 func newPlan(in *index, run conditions) *plan {
 	in.build(run.shared)
 	p := &plan{
-		index: in, conditions: run, reads: in.allReads,
+		index: in, conditions: run, reads: in.allReads, right: rightAnswers{},
 		leases: map[int64]time.Duration{}, minTTL: map[int64]int64{}, ambiguous: map[int64]ambiguity{},
 	}
 	for _, c := range in.calls {
@@ -215,6 +216,9 @@ func (p *plan) checkReads(at int64, worlds []*world) ([]*world, *Finding) {
 				why = err.Error()
 			} else {
 				why = w.compare(c, want)
+			}
+			if why == "" && len(worlds) == 1 && want.Differs(*c.Op, *c.Result) == "" {
+				p.right.addRange(*c.Op, *c.Result, want)
 			}
 			if why != "" && first.in == nil {
 				first = mismatch{w, why}

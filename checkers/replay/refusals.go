@@ -104,7 +104,7 @@ func (s *past) checkReasons() (found findings) {
 		case c.refused(history.Compacted) && len(revisionsNeeded(op)) == 0 && readsNegativeRevision(op):
 			f := wrongRefusal(c, "a negative revision means the newest")
 			f.Variant, f.Mild = negativeRevisionRefused, true
-			found = found.with(f)
+			found = found.counting(f)
 		case c.refused(history.Compacted, history.FutureRevision) && len(revisionsNeeded(op)) == 0:
 			why = "the request names no revision"
 		case c.refused(history.FutureRevision) && !c.serializable() && op.Watch == nil:
@@ -116,7 +116,7 @@ func (s *past) checkReasons() (found findings) {
 			why += " in the branches that its comparisons select"
 		}
 		if why != "" {
-			found = found.with(wrongRefusal(c, why))
+			found = found.counting(wrongRefusal(c, why))
 		}
 	}
 	return found

@@ -85,6 +85,9 @@ type Replay struct {
 	// continues after it.
 	KeysOnly *Finding
 
+	// AnsweredRightly has the variants of known wrong answers whose requests got the right answer at least once.
+	AnsweredRightly []string
+
 	// Excused counts the calls that were exempt from some rule, by the name of the excuse. ExcusedWatches does so for
 	// watches; [Replay.Watches] sets it.
 	Excused, ExcusedWatches map[string]int
@@ -209,6 +212,7 @@ func attempt(ctx context.Context, in *index, run conditions, s strategy, focus .
 	if len(serious) > 0 {
 		r.Found = serious[0]
 	}
+	r.AnsweredRightly = p.right.addRequests(calls)
 	r.Findings, r.KeysOnly = serious.with(found...), found.of(keysOnlyWithoutLease)
 	return r
 }

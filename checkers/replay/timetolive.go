@@ -28,7 +28,7 @@ func (s *past) checkTimesToLive() (found findings) {
 		if len(grants[asked.ID]) > 0 && !slices.ContainsFunc(grants[asked.ID], func(g *call) bool {
 			return g.Kind == history.Info || g.grantedTTL() == c.Result.Granted // the store chooses the TTL
 		}) {
-			found = found.with(&Finding{Variant: wrongTTL, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
+			found = found.counting(&Finding{Variant: wrongTTL, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported a granted TTL of %d s, which matches no grant", answered(c), c.Result.Granted)})
 		}
 		var granted time.Duration // the grants are in the order of their starts
@@ -37,14 +37,14 @@ func (s *past) checkTimesToLive() (found findings) {
 		}
 		if most := c.Result.Granted + s.longestExtension(len(grants)); c.Result.TTL > most &&
 			!s.excuses.Excuses(c.Index, c.Node, granted, c.End, excuse.ClockFault) {
-			found = found.with(&Finding{Variant: remainingTooLong, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
+			found = found.counting(&Finding{Variant: remainingTooLong, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported %d s left of a granted TTL of %d s", answered(c), c.Result.TTL, c.Result.Granted)})
 		}
 		if !asked.Keys || s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover) {
 			continue
 		}
 		if why := wrongKeys(asked.ID, c.Result.Keys, s.statesDuring(c)); why != "" {
-			found = found.with(&Finding{Variant: wrongLeaseKeys, Passed: true, Calls: proof(c), Why: answered(c) + why})
+			found = found.counting(&Finding{Variant: wrongLeaseKeys, Passed: true, Calls: proof(c), Why: answered(c) + why})
 		}
 	}
 	return found

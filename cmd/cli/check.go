@@ -76,7 +76,7 @@ The report directory of one of etcd's robustness tests is read as well.`,
 			if initial != "" && !json.Valid(o.Initial) {
 				return cmdline.Usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
 			}
-			results, err := a.recheck(cmd, h, only, o, &check.Accept)
+			results, err := a.recheck(cmd, h, only, o, &check)
 			if err != nil {
 				return err
 			}
@@ -133,7 +133,7 @@ search that was killed gets its final result, which includes its last run.`,
 			}
 			options := check.Options(cmd.ErrOrStderr())
 			options.CrossCheck = true // as in the run whose results are replaced
-			results, err := a.recheck(cmd, h, names, options, &check.Accept)
+			results, err := a.recheck(cmd, h, names, options, &check)
 			if err != nil {
 				return err
 			}
@@ -219,9 +219,12 @@ func exists(path string) bool {
 
 // recheck checks a recorded history. It first completes the description of the test, as a run with these options does.
 func (a app) recheck(
-	cmd *cobra.Command, h *history.History, names []string, o checking.Options, accept *checkflags.Accept,
+	cmd *cobra.Command, h *history.History, names []string, o checking.Options, check *checkflags.Flags,
 ) ([]checking.Result, error) {
+	listed := a.targets().KnownBugs()
 	if t := h.Notes().Test; t != nil {
+		t.KnownBugs = a.targets().KnownBugsOf(*t)
+		listed = append(listed, t.KnownBugs...)
 		if t.Hazards == nil { // the release that recorded it may not have known them
 			t.Hazards = a.targets().HazardsOf(*t)
 		}
@@ -232,12 +235,16 @@ func (a app) recheck(
 			t.Promise = string(o.ConsistencyModel)
 		}
 	}
-	accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
+	if err := check.CheckKnownBugs(listed); err != nil {
+		return nil, cmdline.Usage(cmd, err)
+	}
+
+	check.Accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	results, err := a.Checkers.Run(cmd.Context(), h, names, o)
 	if err != nil {
 		return nil, err
 	}
-	accept.WarnOfUnused(cmd.ErrOrStderr(), a.Checkers, results)
+	check.Accept.WarnOfMatches(cmd.ErrOrStderr(), a.Checkers, results)
 	return results, nil
 }
 

@@ -3,11 +3,13 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 )
@@ -18,12 +20,13 @@ func TestAcceptedFindings(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 		return filepath.Join(dir, name)
 	}
-	recorded := write("history.jsonl", `{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"nodes":["n1"],"checkers":["log"]}}
+	recorded := write("history.jsonl", `{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"target":"db@v1.2.0","nodes":["n1"],"checkers":["log"]}}
 {"at":1,"process":-3,"kind":"note","f":"phase","value":"load"}
 {"at":2,"process":-2,"kind":"note","f":"alarm","node":"n1","value":{"what":"panic","line":"panic: shutdown timed out"}}
 `)
 	require.Contains(t, requireExit(t, child.Invalid, "check", recorded), "finding: log/panic/panic-shutdown-timed-out\n")
 	const entry = "findings:\n  - signature: log/panic/panic-shutdown-timed-out\n"
+	const reason = "    reason: x\n"
 	for _, tt := range []struct {
 		name, file string
 		exit       int
@@ -32,6 +35,17 @@ func TestAcceptedFindings(t *testing.T) {
 		{"accepted", entry + "    reason: harmless\n", child.Valid, "tolerated an accepted finding (harmless)"},
 		{"saved on Windows", "\ufefffindings:\r\n  - {signature: log/panic/panic-shutdown-timed-out, reason: x}\r\n", child.Valid, "tolerated"},
 		{"a prefix", "findings: [{signature: log/panic, reason: all}]", child.Invalid, "finding: log/panic/panic-shutdown"},
+		{"with an ID", entry + reason + "    id: OPS-1\n    last_seen: v1.1.0\n", child.Valid, "OPS-1 (x), which was last seen in v1.1.0"},
+		{"several signatures", "findings: [{signatures: [log/panic/a, log/panic/panic-shutdown-timed-out], reason: x}]", child.Valid, "(once)"},
+		{"its target", entry + reason + "    target: db\n    since: v1.2.0\n", child.Valid, "tolerated"},
+		{"another target", entry + reason + "    target: etcd\n", child.Invalid, "finding: "},
+		{"fixed", entry + reason + "    fixed: [v1.2.0]\n", child.Invalid, "finding: "},
+		{"within its bound", entry + reason + "    at_most: 1\n", child.Valid, "tolerated"},
+		{"beyond its bound", entry + reason + "    at_most: 0\n", child.Unknown, "at most 0 are tolerated"},
+		{"without its precondition", entry + reason + "    when: second-snapshot\n", child.Invalid, "finding: "},
+		{"a wrong bound", entry + reason + "    at_most: few\n", child.Usage, "a bound is a count"},
+		{"a wrong version", entry + reason + "    since: 1.2\n", child.Usage, "name a release as in"},
+		{"a wrong precondition", entry + reason + "    when: restart\n", child.Usage, "unknown precondition"},
 		{"no reason", entry, child.Usage, "accept.yaml:2: give a reason"},
 		{"no signature", "findings: [{reason: why}]", child.Usage, "a finding needs its signature"},
 		{"a misspelt field", entry + "    reson: harmless\n", child.Usage, `unknown field "reson"`},
@@ -42,6 +56,29 @@ func TestAcceptedFindings(t *testing.T) {
 			require.Equal(t, tt.exit, Execute(t.Context(), Default(), args, &output, &output), output.String())
 			require.Contains(t, output.String(), tt.says)
 		})
+	}
+
+	named := write("accept.yaml", entry+reason+"    id: OPS-1\n")
+	requireExit(t, child.Invalid, "check", recorded, "--accept", named, "--known-bugs", "fail:etcd#22209,OPS-1")
+	requireExit(t, child.Valid, "check", recorded, "--accept", named, "--known-bugs", "fail:etcd#22209")
+	requireExit(t, child.Usage, "check", recorded, "--accept", named, "--known-bugs", "fail:OPS-2")
+	requireExit(t, child.Usage, "run", "--dry-run", "--known-bugs", "fail:etcd#1")
+}
+
+// A bug whose signature or precondition no finding can have would never be recognized.
+func TestTheRecordsOfKnownBugs(t *testing.T) {
+	a := app{Catalogue: Default()}
+	require.NotEmpty(t, a.targets().KnownBugs())
+	for _, b := range a.targets().KnownBugs() {
+		for _, signature := range b.Signatures {
+			_, err := a.Checkers.CheckSignature(signature)
+			require.NoError(t, err, b)
+		}
+		_, err := b.AtMost.Limit(0, 0)
+		require.NoError(t, err, b)
+		require.NotContains(t, b.Name(), " ", "--known-bugs can name it")
+		require.True(t, b.When == "" || slices.Contains(precondition.All(), b.When), b)
+		require.True(t, b.LastSeen != "" || len(b.Fixed) > 0, "%s is not tolerated for ever in silence", b)
 	}
 }
 

@@ -77,6 +77,7 @@ func (f *nightFlags) check(out string) error {
 // open opens the memory, if there is one. The caller calls close.
 func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights {
 	f.accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
+	f.accept.WarnOfConditions(cmd.ErrOrStderr())
 	nights := record.Nights{Accepted: f.accept.Reasons()}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}

@@ -326,9 +326,16 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 		case b.Narrow:
 			treatment = "tolerated"
 		}
-		rows = append(rows, []string{b.Ref, b.About, b.Since, strings.Join(b.Fixed, ", "), treatment, code(b.Signatures...)})
+		if b.When != "" {
+			treatment += " after " + code(string(b.When))
+		}
+		if b.AtMost != "" {
+			treatment += ", at most " + string(b.AtMost)
+		}
+		seen := strings.TrimSpace(b.Library + " " + b.LastSeen)
+		rows = append(rows, []string{b.Name(), b.About, b.Since, strings.Join(b.Fixed, ", "), seen, treatment, code(b.Signatures...)})
 	}
-	m.table([]string{"bug", "symptom", "since", "fixed in", "in a series without a fix", "signatures"}, rows)
+	m.table([]string{"ID", "symptom", "since", "fixed in", "last seen in", "in a series without a fix", "signatures"}, rows)
 }
 
 func targetsPage(t *testing.T, m *markdown, a app) {

@@ -124,6 +124,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	}
 	options := f.check.Options(cmd.ErrOrStderr())
 	options.FailOnKnownBugs = options.FailOnKnownBugs || test.FailOnKnownBugs
+	test.About.Libraries = f.spec.Libraries(p, options.Accepted)
 	runner := f.runner(options, cmd.ErrOrStderr())
 	runner.NotLive = f.spec.Expect.IgnoresAmong(f.Checkers)
 	runner.Judged = func(o sunder.Outcome) {
@@ -131,8 +132,9 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
 			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
 		}
-		f.check.Accept.WarnOfUnused(cmd.ErrOrStderr(), f.Checkers, o.Results)
+		f.check.Accept.WarnOfMatches(cmd.ErrOrStderr(), f.Checkers, o.Results)
 		console.Warn(cmd.ErrOrStderr(), "--expect", checkflags.AbsentCheckers(f.spec.Expect, o.Results))
+		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Outdated(o.Summary))
 		f.say(console.New(say), o)
 		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	}

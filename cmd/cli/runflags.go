@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -58,10 +59,21 @@ func (f *runFlags) plan() (*spec.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(f.check.AppliesToTest(p.Test), f.checkExpectation(p, f.spec.Expect)); err != nil {
+	err = cmp.Or(f.check.AppliesToTest(p.Test), f.checkExpectation(p, f.spec.Expect), f.checkKnownBugs(p))
+	if err != nil {
 		return nil, errors.Join(err, targetset.Close(p.Test.Target))
 	}
 	return p, nil
+}
+
+// checkKnownBugs returns an error if --known-bugs has an unknown ID. One suite may name the bugs of several targets.
+func (f *runFlags) checkKnownBugs(p *spec.Plan) error {
+	listed := f.targets().KnownBugs()
+	if lister, ok := p.Test.Target.(target.UpstreamBugLister); ok {
+		own, _ := lister.UpstreamBugs()
+		listed = append(listed, own...)
+	}
+	return f.check.CheckKnownBugs(listed)
 }
 
 // checkExpectation returns an error if the planned run cannot meet an expectation.

@@ -37,14 +37,29 @@ func LogMessage(line string) string {
 	return strings.Join(parts, ": ")
 }
 
-// ClipLogLine is like [Clip]. If that would cut the error of a JSON log line, it first drops all fields besides the
-// message and the error.
+// ClipLogLine is like [Clip], but keeps the end of an error, which has its cause. A plain line loses its middle. If the
+// error of a JSON line would be cut, that line first loses all fields besides the message and the error.
 func ClipLogLine(line string, n int) string {
+	if !strings.HasPrefix(line, "{") {
+		return clipMiddle(line, n)
+	}
 	clipped := Clip(line, n)
 	message := messageField.FindString(line)
 	failure := errorField.FindString(line)
 	if message == "" || failure == "" || LogMessage(clipped) == LogMessage(line) {
 		return clipped
 	}
-	return Clip("{"+message+`",`+failure+`"}`, n)
+	return clipMiddle("{"+message+`",`+failure+`"}`, n)
+}
+
+// clipMiddle shortens s to at most n characters, of which the last fifth are its end.
+func clipMiddle(s string, n int) string {
+	if len(s) <= n {
+		return s
+	}
+	runes := []rune(s)
+	if len(runes) <= n {
+		return s
+	}
+	return Clip(s, n-n/5) + string(runes[len(runes)-n/5:])
 }

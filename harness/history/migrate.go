@@ -55,6 +55,9 @@ func (f Fault) inferredMaintenance() bool {
 
 // migrate fills in the properties of a run that earlier versions of sunder recorded only as options.
 func (t *Test) migrate() {
+	for i := range t.KnownBugs {
+		t.KnownBugs[i].migrate()
+	}
 	if t.OpTimeout == 0 {
 		t.OpTimeout, _ = time.ParseDuration(t.Options["op-timeout"]) // 0 if it was not recorded
 	}

@@ -229,6 +229,8 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 			return fmt.Errorf("the alarm of %s: %w", quote(node), err)
 		}
 		r.Alarms = append(r.Alarms, Said[Alarm]{i, rec.at, node, a})
+	case FBacktrace:
+		return r.backtrace(rec, node)
 	case FTold:
 		t, err := Strictly[Told](value.Text(), "what")
 		if err != nil {
@@ -266,6 +268,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 			}
 		}
 		r.Exits = append(r.Exits, Said[Exit]{i, rec.at, node, e})
+		r.inferBacktrace(node, e)
 	case FEarlyExit:
 		e, err := Strictly[Exit](value.Text())
 		switch {

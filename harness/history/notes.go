@@ -22,6 +22,8 @@ type Notes struct {
 	Told     []Said[Told]
 	Alarms   []Said[Alarm]
 	Aliases  []Said[Alias]
+	// Backtraces has the stacks of the alarms that have one, by the index of the alarm.
+	Backtraces map[int]Backtrace
 	// EarlyExits has the exits of joining members that the launch started again. They are not among Exits.
 	EarlyExits []Said[Exit]
 	// Stored has the readings of the members' disks, and Leaderships the turns of the members as leader.

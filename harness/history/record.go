@@ -98,6 +98,9 @@ type Test struct {
 	Lesson string `json:"lesson,omitempty"`
 	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
 	Unrelated []string `json:"unrelated,omitempty"`
+	// Libraries has the server's release of each library that a known bug names, by the path of its module. It is empty
+	// for a library that the server lacks, or has forked. A library is missing if the server's program was not at hand.
+	Libraries map[string]string `json:"libraries,omitempty"`
 	// KnownBugs are the known bugs of the target's version, and the findings that the user has accepted.
 	KnownBugs []KnownBug `json:"known_bugs,omitempty"`
 	// Tells lists the kinds of protocol steps that nodes log; see [Told].

@@ -66,6 +66,8 @@ type Entry struct {
 	BugsVersion string
 	// Hazards are the dangerous settings of the servers. A run warns of those that it has, and its story names them.
 	Hazards []history.Hazard
+	// KnownBugs are those of [UpstreamBugLister]. They let commands verify an ID, and bound the bugs of old runs.
+	KnownBugs []UpstreamBug
 	// Bugs lists the bugs that can be planted in the target. If sunder builds the target's program from source, only
 	// the version's "+bugs" edition contains them; see [Entry.Built].
 	Bugs []Bug

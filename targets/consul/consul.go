@@ -63,6 +63,7 @@ func Entry() target.Entry {
 		Bugs:        Bugs(),
 		BugsVersion: "v1.21.0",
 		Hazards:     hazards,
+		KnownBugs:   upstreamBugs,
 		Search:      searchSettings,
 		Speed:       func(map[string]string) int { return defaultSpeed },
 		Shell:       func(clients []string) string { return "consul kv get -recurse -http-addr=http://" + clients[0] },

@@ -1,9 +1,7 @@
 package described
 
 import (
-	"cmp"
-	"debug/buildinfo"
-
+	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/libraries"
 )
@@ -11,30 +9,23 @@ import (
 // UpstreamBugs implements [target.UpstreamBugLister] with the bugs of the consensus library in the members' program. A
 // fork or a local copy of the library has none, because its author may be testing a fix.
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	version := t.description.releaseOf(libraries.HashicorpRaft)
+	version := t.ReleaseOf(libraries.HashicorpRaft)
 	if version == "" {
 		return nil, nil
 	}
 	return libraries.HashicorpRaftBugs, []string{version}
 }
 
-// releaseOf returns the version of a module in the members' program, or "" if the program is not known to contain one.
+// ReleaseOf returns the version of a module in the members' program, or "" if the program is not known to contain one.
+func (t *Target) ReleaseOf(module string) string { return t.description.releaseOf(module) }
+
 func (d *Description) releaseOf(module string) string {
-	if d.checkout != nil {
-		versions, _ := d.checkout.Libraries() // the build reports the error
-		return versions[module]
+	var versions map[string]string
+	switch {
+	case d.checkout != nil:
+		versions, _ = d.checkout.Libraries() // the build reports the error
+	case d.Image == "": // otherwise the program is not on this machine
+		versions, _ = programs.Libraries(d.Program) // it need not be a Go program
 	}
-	if d.Image != "" { // the program is not on this machine
-		return ""
-	}
-	info, err := buildinfo.ReadFile(d.Program)
-	if err != nil { // it is not a Go program
-		return ""
-	}
-	for _, m := range info.Deps {
-		if used := cmp.Or(m.Replace, m); m.Path == module && used.Path == module {
-			return used.Version
-		}
-	}
-	return ""
+	return versions[module]
 }

@@ -73,6 +73,7 @@ func Entry() target.Entry {
 		Bugs:        Bugs(),
 		BugsVersion: "v3.6.16",
 		Hazards:     hazards,
+		KnownBugs:   upstreamBugs,
 		Workloads:   []string{"kv,register,append,lease,lock", "kv,register,append,lease,election"},
 		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			serializable := flags.Bool("serializable", false,

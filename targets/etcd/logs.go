@@ -77,14 +77,10 @@ var corruptions = regexp.MustCompile(`(?i)data corruption detected|found hash mi
 // counts only if it comes from the store, where it means an inconsistency. Elsewhere its cause may be the machine, such
 // as a port in use or a full disk.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
-	if databaseAhead(line) {
-		return "failed assertion (database ahead of snapshot)", true
-	}
-	if snapshotGone(line) {
-		return "panic (received snapshot is gone)", true
-	}
-	if bytes.Contains(line, []byte("failed to find local ID in cluster members")) {
-		return "panic (own ID is unknown)", true
+	for _, c := range knownCrashes {
+		if c.logged(line) {
+			return c.alarm(), true
+		}
 	}
 	grave := bytes.Contains(line, []byte(`"level":"panic"`)) || bytes.Contains(line, []byte(`"level":"fatal"`))
 	if !grave && !corruptions.Match(line) {

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -14,8 +15,12 @@ func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	return upstreamBugs, append([]string{t.Version}, t.Others...)
 }
 
+// lastSeen is the newest release that has shown the bugs without a fix.
+const lastSeen = "v3.7.5"
+
 // upstreamBugs are the known bugs of etcd's releases that sunder can observe. A finding is attributed to the first one
-// that has its signature.
+// that has its signature, and whose precondition it meets. docs/project/findings.md has the measurements from which the
+// bounds follow.
 var upstreamBugs = []target.UpstreamBug{
 	{
 		Ref: "etcd#13766", About: "a member that crashes under load can skip entries", Since: "v3.5.0",
@@ -104,10 +109,10 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#22376", About: "a compaction can delete a key that one transaction deleted and put", Since: "v3.5.16",
-		Trigger: "key-modified-twice", Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
+		LastSeen: lastSeen, Trigger: "key-modified-twice", Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
 	},
 	{
-		Ref: "etcd#22209", About: "keys-only ranges omit leases", Since: "v3.7.0", Narrow: true,
+		Ref: "etcd#22209", About: "keys-only ranges omit leases", Since: "v3.7.0", LastSeen: lastSeen, Narrow: true,
 		Signatures: []string{"kv/wrong-answer/keys-only-without-lease"},
 	},
 	{
@@ -118,56 +123,87 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#18055", About: "a member panics if it receives a second snapshot before it has applied the first",
-		Narrow: true, Signatures: []string{"log/panic/received-snapshot-is-gone"},
+		LastSeen: lastSeen, Narrow: true, When: precondition.SecondSnapshot, AtMost: rareCrash,
+		Signatures: snapshotGone.signatures(),
 	},
 	{
 		Ref: "etcd#21966", About: "a removed member can panic instead of shutting down",
-		Narrow: true, Signatures: []string{"log/panic/own-id-is-unknown"},
+		LastSeen: lastSeen, Narrow: true, When: precondition.RemovedMember, AtMost: rareCrash,
+		Signatures: ownIDUnknown.signatures(),
 	},
 	{
 		Ref: "etcd#22442", About: "a restarted member has overwritten entries again, if a snapshot covers their replacements",
-		Narrow: true, Signatures: []string{"stored/misloaded-state/beyond-snapshot"},
+		LastSeen: lastSeen, Narrow: true, AtMost: rareCrash, Signatures: []string{"stored/misloaded-state/beyond-snapshot"},
 	},
 	{
-		Ref: "etcd#13871", About: "transactions refuse ranges of negative revisions", Narrow: true,
-		Signatures: []string{"kv/wrong-answer/negative-revision-refused"},
+		Ref: "etcd#13871", About: "transactions refuse ranges of negative revisions",
+		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/negative-revision-refused"},
 	},
 	{
-		Ref: "etcd#22445", About: "transactions may put a key in an open-ended delete", Narrow: true,
-		Signatures: []string{"kv/wrong-answer/accepted-put-in-open-ended-delete"},
+		Ref: "etcd#22445", About: "transactions may put a key in an open-ended delete",
+		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/accepted-put-in-open-ended-delete"},
 	},
 	{
-		Ref: "etcd#16380", About: "nested transactions may put a key and then delete it", Narrow: true,
-		Signatures: []string{"kv/wrong-answer/accepted-put-before-nested-delete"},
+		Ref: "etcd#16380", About: "nested transactions may put a key and then delete it",
+		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/accepted-put-before-nested-delete"},
 	},
 	{
-		Ref: "an unreported etcd bug", About: "ranges without a sort order are limited before they are sorted",
-		Narrow: true, Signatures: []string{"kv/wrong-answer/limit-before-sort"},
+		ID: "etcd/limit-before-sort", Ref: unreported,
+		About:    "ranges without a sort order are limited before they are sorted",
+		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/limit-before-sort"},
 	},
 	{
-		Ref: "an unreported etcd bug", About: "a leader fails a needless assertion if it sends a snapshot after a restart",
-		Narrow: true, Signatures: []string{"log/panic/database-ahead-of-snapshot"},
+		ID: "etcd/database-ahead", Ref: unreported,
+		About:    "a leader fails a needless assertion if it sends a snapshot after a restart",
+		LastSeen: lastSeen, Narrow: true, When: precondition.RestartedLeader, AtMost: rareCrash,
+		Signatures: databaseAhead.signatures(),
 	},
 	{
-		Ref: "an unreported etcd bug", About: "the expiry of a lease can end a new lease with the same ID",
-		Narrow: true, Signatures: []string{"kv/wrong-answer/early-expiry-of-reused-id"},
+		ID: "etcd/reused-lease-id", Ref: unreported, About: "the expiry of a lease can end a new lease with the same ID",
+		LastSeen: lastSeen, Narrow: true, When: precondition.ReusedLeaseID, AtMost: "5+120/h",
+		Signatures: []string{"kv/wrong-answer/early-expiry-of-reused-id"},
 	},
 	{
-		Ref: "an unreported etcd bug", About: "a member cannot restart if it saved an older snapshot after a received one",
-		Since: "v3.7.0", Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"},
+		ID: "etcd/older-snapshot", Ref: unreported,
+		About: "a member cannot restart if it saved an older snapshot after a received one",
+		Since: "v3.7.0", LastSeen: lastSeen, When: precondition.OlderSnapshot,
+		Symptom:    "recovery/no-restart/failed-to-read-wal-cannot-be-repaired",
+		Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"},
 	},
 	{
-		Ref: "what remains of etcd#20615", About: "a keep-alive can succeed although its lease expires meanwhile",
-		Narrow: true, Signatures: []string{
+		ID: "etcd#20615", Ref: "what remains of etcd#20615",
+		About:    "despite the fix, a keep-alive can succeed although its lease expires meanwhile",
+		LastSeen: lastSeen, Narrow: true, When: precondition.ExpiryDuringRenewal, AtMost: "5+5%",
+		Signatures: []string{
 			"lease/broken-lease/early-expiry-during-renewal", "lease/broken-lease/two-leases-during-renewal",
 			"kv/wrong-answer/early-expiry-during-renewal",
 		},
 	},
 	{
-		Ref: "what remains of etcd#15247", About: "a deposed leader can end a lease early", Narrow: true,
-		Planted: "etcd-lease-of-deposed", Signatures: earlyExpiry,
+		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a leader whose disk hung can end a lease early",
+		LastSeen: lastSeen, Narrow: true, When: precondition.StalledRevoke, AtMost: "4+2%", Signatures: earlyExpiry,
+	},
+	{
+		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a deposed leader can end a lease early",
+		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRevoke, AtMost: "20+20%", Signatures: earlyExpiry,
+	},
+	{
+		ID: "etcd/late-promotion", Ref: remainsOf15247, About: "a follower that has just led can end leases",
+		LastSeen: lastSeen, Narrow: true, When: precondition.LatePromotion, AtMost: "20+50%", Signatures: earlyExpiry,
+	},
+	{
+		ID: "etcd/deposed-renewal", Ref: remainsOf15247,
+		About:    "a deposed leader renews a lease, and its successor does not learn of that",
+		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRenewal, AtMost: "10+5%", Signatures: earlyExpiry,
 	},
 }
+
+const (
+	unreported     = "an unreported etcd bug"
+	remainsOf15247 = "what remains of etcd#15247"
+	// rareCrash is the bound of a race that shows at most once in a short run, even in one that aims at it.
+	rareCrash = "3+30/h"
+)
 
 // earlyExpiry are the signatures of a lease that ends early while leadership changes.
 var earlyExpiry = []string{
@@ -175,13 +211,36 @@ var earlyExpiry = []string{
 	"kv/wrong-answer/early-expiry-in-handover",
 }
 
+// A knownCrash is a crash that its log line identifies.
+type knownCrash struct {
+	kind, variant string
+	logged        func(line []byte) bool
+}
+
+var (
+	databaseAhead = knownCrash{"failed assertion", "database-ahead-of-snapshot", showsDatabaseAhead}
+	snapshotGone  = knownCrash{"panic", "received-snapshot-is-gone", showsSnapshotGone}
+	ownIDUnknown  = knownCrash{"panic", "own-id-is-unknown", showsOwnIDUnknown}
+
+	knownCrashes = []knownCrash{databaseAhead, snapshotGone, ownIDUnknown}
+)
+
+func (c knownCrash) signatures() []string { return []string{"log/panic/" + c.variant} }
+
+// alarm returns the result of [Target.Alarm] for the crash.
+func (c knownCrash) alarm() string { return c.kind + " (" + c.variant + ")" }
+
+func showsOwnIDUnknown(line []byte) bool {
+	return bytes.Contains(line, []byte("failed to find local ID in cluster members"))
+}
+
 // unequalIndices matches the failed assertion, in 3.6 and 3.7, that the database's index equals the snapshot's.
 var unequalIndices = regexp.MustCompile(`consistent_index(?:\((\d+)\) isn't equal to snapshot index \(|` +
 	` isn't equal to snapshot index\. details: map\[consistent_index:(\d+) snapshot_index:)(\d+)`)
 
-// databaseAhead reports whether a log line shows that assertion failing with the database ahead of the snapshot. That
-// loses no data, unlike a database that is behind.
-func databaseAhead(line []byte) bool {
+// showsDatabaseAhead reports whether a log line shows that assertion failing with the database ahead of the snapshot.
+// That loses no data, unlike a database that is behind.
+func showsDatabaseAhead(line []byte) bool {
 	if !bytes.Contains(line, []byte("equal to snapshot index")) {
 		return false
 	}
@@ -194,10 +253,10 @@ func databaseAhead(line []byte) bool {
 	return errors.Join(err1, err2) == nil && database > snapshot
 }
 
-// snapshotGone reports whether a log line shows the panic of a member that cannot find a snapshot that it has received.
-// The file can also vanish after it was found, before it is renamed. The lines that repeat the panic do not have its
-// error.
-func snapshotGone(line []byte) bool {
+// showsSnapshotGone reports whether a log line shows the panic of a member that cannot find a snapshot that it has
+// received. The file can also vanish after it was found, before it is renamed. The lines that repeat the panic do not
+// have its error.
+func showsSnapshotGone(line []byte) bool {
 	has := func(text string) bool { return bytes.Contains(line, []byte(text)) }
 	notFound := has("failed to find database snapshot file")
 	vanished := has("failed to rename database snapshot file") && has("no such file or directory")

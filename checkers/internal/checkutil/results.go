@@ -2,6 +2,7 @@ package checkutil
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -26,12 +27,14 @@ func Observation(index int, node string, at time.Duration, did string) checking.
 	}
 }
 
-// Group appends a violation, or counts it as a repeat if an earlier one has the same anomaly and variant.
+// Group appends a violation, or counts it as a repeat of an earlier one that no known bug could tell from it.
 func Group(found []checking.Violation, v checking.Violation) []checking.Violation {
 	f := v.Findings[0]
 	for _, earlier := range found {
-		if same := &earlier.Findings[0]; same.Anomaly.Name == f.Anomaly.Name && same.Variant == f.Variant {
-			same.Repeats++
+		same := &earlier.Findings[0]
+		alike := same.Anomaly.Name == f.Anomaly.Name && same.Variant == f.Variant
+		if alike && same.Precondition == f.Precondition && slices.Equal(same.Formerly, f.Formerly) {
+			same.Repeat(f)
 			return found
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/crash"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -40,6 +41,8 @@ type Rule struct {
 	Checkers []string
 	// Event excuses Anomaly at Node for Period, for the reason Why.
 	Event, Anomaly, Node, Period, Why string
+	// Variant ends the signature of a finding that a checker attributes with the rule, and Clause ends its sentence.
+	Variant, Clause string
 
 	// windows returns the nodes and times that the rule covers in a run. It is nil if the rule depends on more than a
 	// node and a time. A method of [Ledger] or a function then decides.
@@ -66,6 +69,7 @@ type Ledger struct {
 	calls   iter.Seq[history.Call]
 	windows map[*Rule]map[string][]Window // by node; sorted and disjoint
 	reigns  []reign                       // see [Ledger.leaders]
+	crashes []crash.Crash                 // see [Ledger.CauseOf]
 	excused map[int]*Rule                 // by item
 }
 

@@ -279,7 +279,6 @@ var (
 	busy      = machine(history.Machine{Others: 0.26})
 	consul    = trait(history.SessionTimers)
 	learned   = 14*s + margin
-	alarm     = history.Said[history.Alarm]{Node: "n1"}
 	high, low = history.Message{Sent: 5 * s}, history.Message{Sent: 6 * s}
 	request   = history.Message{Type: history.MessageRequestVote, Term: 3, Sent: 5 * s}
 	answer    = func(term uint64, asked time.Duration) history.Message {

@@ -3,37 +3,37 @@ package excuse
 import (
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/crash"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // The rules for crashes and known bugs.
 var (
 	FailedDisk = rule(Rule{
-		Name: "failed-disk", windows: failedDisks,
+		Name:     "failed-disk",
 		Checkers: []string{"log"},
 		Event:    "a disk returns errors until a kill",
-		Anomaly:  "a panic, but not a data race or a memory error",
+		Anomaly:  "an explicit panic or a logged fatal error that names the error, or a bus error",
 		Node:     "that node",
 		Period:   "until the heal",
-		Why:      "Servers stop on purpose when they cannot write.",
+		Why:      "Servers stop on purpose when they cannot write. A mapped file reports its errors as SIGBUS.",
 	})
 	FatalError = rule(Rule{
-		Name: "fatal-error", windows: fatalErrors,
+		Name:     "fatal-error",
 		Checkers: []string{"log", "recovery", "progress"},
 		Event:    "a single disk call fails",
-		Anomaly:  "an explicit panic or a logged fatal error, and the exit that follows; not a runtime error or corruption",
+		Anomaly:  "an explicit panic, an exception or an exit that names the error; not a runtime error or corruption",
 		Node:     "that process",
-		Period:   "until 5 s after the heal, or later if the message names the error",
+		Period:   "until it ends",
 		Why:      "Servers stop on purpose when they cannot write.",
 	})
 	InheritedID = rule(Rule{
 		Name: "inherited-id", windows: inheritedIDs,
 		Checkers: []string{"log"},
 		Event:    "a member that logs its ID is replaced",
-		Anomaly:  "an explicit panic",
+		Anomaly:  "an explicit panic about a commit index beyond its log",
 		Node:     "that node",
 		Period:   "from the removal until it logs a new ID, or has joined",
 		Why:      "A stale member can give the newcomer the ID of its predecessor, whose log it lacks. It starts over.",
@@ -52,59 +52,64 @@ var (
 		Event:   "a finding has the signature of a tolerated bug, or is accepted",
 		Anomaly: "that finding, if the checker can check everything else",
 		Node:    "any",
-		Period:  "the whole run",
+		Period:  "the whole run, up to the bug's bound",
 		Why:     "A known bug must not hide new ones.",
 	})
 	ToleratedPanic = rule(Rule{
 		Name:     "tolerated-panic",
 		Checkers: []string{"recovery", "progress"},
-		Event:    "a node logs a panic that is tolerated or accepted",
-		Anomaly:  "the node exits",
-		Node:     "that node",
+		Event:    "a process ends with a crash that is tolerated or accepted",
+		Anomaly:  "its exit",
+		Node:     "that process",
 		Period:   "3 s",
 		Why:      "The exit is part of the same bug.",
 	})
 )
 
 var (
-	// injected matches the names and the usual messages of the errors that a disk returns.
-	injected = regexp.MustCompile(`(?i)input/output error|i/o error|no space left|short write|\b(EIO|ENOSPC)\b`)
-	// fatal matches a line in which a program says that it gives up.
-	fatal = regexp.MustCompile(`(?i)\b(fatal|panic|panicked)\b`)
-	// accident matches the reports of crashes that no programmer has asked for, from Go, Java, Rust and the sanitizers.
-	accident = regexp.MustCompile(`runtime error: |^fatal error: |SIG(SEGV|BUS|ILL|FPE)|unexpected fault address|` +
-		`interface conversion: |(close of|send on) (closed|nil) channel|assignment to entry in nil map|` +
-		`negative WaitGroup counter|Java Runtime|NullPointerException|index out of bounds|Sanitizer`)
+	// ioError and fullError match the names and the usual messages of the two errors that a faulty disk returns.
+	ioError   = regexp.MustCompile(`(?i)input/output error|i/o error|\bEIO\b`)
+	fullError = regexp.MustCompile(`(?i)no space left|short write|disk is full|\bENOSPC\b`)
+	// busError matches the signal for an error of a mapped file. A history without stacks has only the line before it.
+	busError      = regexp.MustCompile(`\bSIGBUS\b`)
+	unnamedSignal = regexp.MustCompile(`^unexpected fault address `)
+	// missingLog matches a follower's complaint that its leader has committed entries which it should have, but lacks.
+	missingLog = regexp.MustCompile(`(?i)commit.* out of range|log corrupted, truncated, or lost`)
 )
 
-// deliberate reports whether an alarm is an explicit panic or a logged fatal error.
-func deliberate(a history.Alarm) bool {
-	stops := strings.HasPrefix(a.What, "panic") || strings.HasPrefix(a.What, "fatal error")
-	return stops && !accident.MatchString(a.Line)
+// injectedErrors returns a window for each fault that gives a node's disk some errors, if says finds those errors in
+// what the node has logged. erring selects the nodes of a fault.
+func (l *Ledger) injectedErrors(erring func(history.Impact) []string, says func(*regexp.Regexp) bool) []Window {
+	return l.during(func(t history.Impact) []string {
+		return slices.DeleteFunc(slices.Clone(erring(t)), func(node string) bool {
+			if slices.Contains(t.Full, node) {
+				return !says(fullError)
+			}
+			return !says(ioError)
+		})
+	})
 }
 
-// fatalErrors returns the periods in which a process may give up because of a single error. It may meet the error much
-// later, if it prepares files in the background, but must then name it.
-func fatalErrors(l *Ledger) (all []Window) {
-	for _, w := range l.during(func(t history.Impact) []string { return t.Erring }) {
-		end := l.ended(w.Node, w.From)
-		if !slices.ContainsFunc(l.exits(), func(e Window) bool { return e.Node == w.Node && e.From == end }) {
-			end = after(end, margin) // the log of a killed process is read with some delay
+// metSingleError decides [FatalError] for a process that gives up at some time. It may meet the error long after the
+// fault, if it prepares files in the background.
+func (l *Ledger) metSingleError(node string, at time.Duration, says func(*regexp.Regexp) bool) bool {
+	erring := func(t history.Impact) []string { return t.Erring }
+	return slices.ContainsFunc(l.injectedErrors(erring, says), func(w Window) bool {
+		w.To = l.ended(w.Node, w.From)
+		if !slices.ContainsFunc(l.exits(), func(e Window) bool { return e.Node == w.Node && e.From == w.To }) {
+			w.To = after(w.To, margin) // the log of a killed process is read with some delay
 		}
-		process := Window{Node: w.Node, From: w.From, To: end}
-		all = append(all, Window{Node: w.Node, From: w.From, To: min(end, after(w.To, catchUp))})
-		for _, a := range l.notes.Alarms {
-			if a.Node == w.Node && process.overlaps(a.At, a.At) && injected.MatchString(a.What.Line) {
-				all = append(all, Window{Node: w.Node, From: a.At, To: min(end, a.At+exitDelay)})
-			}
-		}
-		for _, e := range l.notes.Exits {
-			if e.Node == w.Node && e.At == end && slices.ContainsFunc(e.What.Log, injected.MatchString) {
-				all = append(all, Window{Node: w.Node, From: e.At, To: e.At})
-			}
-		}
+		return w.Node == node && w.overlaps(at, at)
+	})
+}
+
+// metFailedDisk decides [FailedDisk].
+func (l *Ledger) metFailedDisk(c crash.Crash) bool {
+	during := func(w Window) bool { return w.Node == c.Node && w.overlaps(c.At, c.At) }
+	if c.Says(busError) || c.Stack.Detail == "" && c.Says(unnamedSignal) {
+		return slices.ContainsFunc(l.during(failedDisk), during)
 	}
-	return all
+	return c.Deliberate() && slices.ContainsFunc(l.injectedErrors(failedDisk, c.Says), during)
 }
 
 // inheritedIDs returns the periods in which the replacement of a member has no ID other than its predecessor's.
@@ -137,30 +142,7 @@ func inheritedIDs(l *Ledger) (all []Window) {
 	return all
 }
 
-// GaveUp decides [FatalError] and [InheritedID] for an alarm, and counts it.
-func (l *Ledger) GaveUp(a history.Said[history.Alarm]) bool {
-	return deliberate(a.What) && l.Excuses(a.Index, a.Node, a.At, a.At, FatalError, InheritedID)
-}
-
-// ExitedOnPurpose decides [FatalError] for an exit, and counts it. The process must have said why it exits.
-func (l *Ledger) ExitedOnPurpose(e history.Said[history.Exit]) bool {
-	explained := slices.ContainsFunc(e.What.Log, func(line string) bool {
-		return fatal.MatchString(line) || injected.MatchString(line)
-	})
-	for _, a := range l.notes.Alarms {
-		if !ExitFollows(a, e) {
-			continue
-		}
-		if !deliberate(a.What) {
-			return false
-		}
-		explained = true
-	}
-	crashed := slices.ContainsFunc(e.What.Log, accident.MatchString)
-	return explained && !crashed && l.Excuses(e.Index, e.Node, e.At, e.At, FatalError)
-}
-
-// earlyJoins needs no test of the alarms: the launch starts no member again that has logged another kind.
+// earlyJoins returns the periods before the launch starts a joining member again.
 func earlyJoins(l *Ledger) (all []Window) {
 	for _, e := range l.notes.EarlyExits {
 		all = append(all, Window{Node: e.Node, To: e.At})
@@ -168,12 +150,39 @@ func earlyJoins(l *Ledger) (all []Window) {
 	return all
 }
 
-// exitDelay is how long after a panic its exit may be recorded, which happens once the node's last lines are read.
-const exitDelay = 3 * time.Second
+// GaveUp decides [FailedDisk], [FatalError], [InheritedID] and [EarlyJoin] for a crash, and counts it.
+func (l *Ledger) GaveUp(c crash.Crash) bool {
+	switch {
+	case l.metFailedDisk(c):
+		return l.countIf(true, FailedDisk, c.Index)
+	case !c.Deliberate():
+		return false
+	case l.metSingleError(c.Node, c.At, c.Says):
+		return l.countIf(true, FatalError, c.Index)
+	case c.Says(missingLog) && l.Excuses(c.Index, c.Node, c.At, c.At, InheritedID):
+		return true
+	}
+	return l.Excuses(c.Index, c.Node, c.At, c.At, EarlyJoin)
+}
 
-// ExitFollows decides [ToleratedPanic] for an exit and the alarm of a tolerated bug.
-func ExitFollows(alarm history.Said[history.Alarm], exit history.Said[history.Exit]) bool {
-	return alarm.Node == exit.Node && alarm.At <= exit.At && exit.At <= alarm.At+exitDelay
+// ExitedOnPurpose decides [FatalError] for an exit, and counts it. The crash that caused the exit must name the error
+// or, if there is none, the last lines of the log.
+func (l *Ledger) ExitedOnPurpose(e history.Said[history.Exit]) bool {
+	deliberate := !slices.ContainsFunc(e.What.Log, crash.Accidental)
+	says := func(pattern *regexp.Regexp) bool { return slices.ContainsFunc(e.What.Log, pattern.MatchString) }
+	if c, ok := l.CauseOf(e); ok {
+		deliberate = c.Deliberate()
+		says = c.Says
+	}
+	return l.countIf(deliberate && l.metSingleError(e.Node, e.At, says), FatalError, e.Index)
+}
+
+// CauseOf returns the crash that caused an exit. It decides [ToleratedPanic] if that crash is tolerated.
+func (l *Ledger) CauseOf(e history.Said[history.Exit]) (crash.Crash, bool) {
+	if l.crashes == nil {
+		l.crashes = crash.All(l.notes)
+	}
+	return crash.Cause(l.notes, l.crashes, e)
 }
 
 // Tolerates decides [KnownBug]. With failOnUpstream, only findings that the user accepted are tolerated.

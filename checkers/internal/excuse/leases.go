@@ -63,6 +63,9 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 			return RetriedExpiry
 		case !sessions && (l.revocations(r).overlaps(e.Alive, e.Gone) || l.revokedFromQueue(r, e)) &&
 			!l.isolated(r.node, l.due(r, e), e.Gone):
+			if l.onlyDiskHung(r) {
+				return StalledRevoke
+			}
 			return DeposedRevoke
 		}
 	}
@@ -79,6 +82,24 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 		return ExpiryDuringRenewal
 	}
 	return nil
+}
+
+// onlyDiskHung reports whether a slow disk was the only fault of a leader during its handover.
+func (l *Ledger) onlyDiskHung(r reign) (hung bool) {
+	for _, f := range l.notes.Faults {
+		t := f.Took
+		if f.Nothing || !r.handover().overlaps(f.Began, f.Healed) {
+			continue
+		}
+		ofNode := func(link history.Link) bool { return link.From == r.node || link.To == r.node }
+		otherwiseHit := slices.Contains(slices.Concat(t.Down, t.Frozen, t.Clock, t.Erring), r.node) ||
+			slices.ContainsFunc(slices.Concat(t.Cut, t.Lossy, t.Slow), ofNode)
+		if otherwiseHit {
+			return false
+		}
+		hung = hung || slices.Contains(t.Disk, r.node)
+	}
+	return hung
 }
 
 // promotedLate reports whether a lease can have run out on the timers of a member that started them when it no longer

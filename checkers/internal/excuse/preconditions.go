@@ -19,7 +19,20 @@ var (
 		Node:    "any",
 		Period: "from when the old leader runs and can reach a member until 0.5 s after its next grant or " +
 			"revocation, and at most 7 s after the handover; and the handover again, delayed by etcd's request timeout",
-		Why: "etcd's old leader asks the new one to revoke the lease. Further requests wait until lost ones time out.",
+		Why:     "etcd's old leader asks the new one to revoke the lease. Further requests wait until lost ones time out.",
+		Variant: "in-handover",
+		Clause:  "leadership had just changed, and a deposed leader can still end leases",
+	})
+	StalledRevoke = rule(Rule{
+		Name: "stalled-revoke", Effect: Attributed,
+		Checkers: []string{"lease", "kv"},
+		Event:    "as for deposed-revoke, if a slow disk was the only fault of the leader when it was replaced",
+		Anomaly:  "a lease ends early (variant in-handover)",
+		Node:     "any",
+		Period:   "as for deposed-revoke",
+		Why:      "etcd guards against this case, so it is much rarer, and has a bound of its own.",
+		Variant:  "in-handover",
+		Clause:   "the leader's disk had hung until it was deposed, and a deposed leader can still end leases",
 	})
 	LatePromotion = rule(Rule{
 		Name: "late-promotion", Effect: Attributed,
@@ -29,6 +42,8 @@ var (
 		Node:     "any",
 		Period:   "from one TTL after both the hold and the grant, until the next election",
 		Why:      "The member starts a leader's timers when it goes on, and no renewal reaches them.",
+		Variant:  "in-handover",
+		Clause:   "a leader had been held until it was deposed, and may have started its timers only then",
 	})
 	DeposedRenewal = rule(Rule{
 		Name: "deposed-renewal", Effect: Attributed,
@@ -38,6 +53,8 @@ var (
 		Node:     "any",
 		Period:   "from one TTL after the election",
 		Why:      "The new leader does not learn of a renewal that the old one answered.",
+		Variant:  "in-handover",
+		Clause:   "leadership had just changed, and a deposed leader can still renew leases",
 	})
 	RetriedExpiry = rule(Rule{
 		Name: "retried-expiry", Effect: Attributed,
@@ -48,6 +65,8 @@ var (
 		Node:    "any",
 		Period:  "0, 10, 30, 70, 150 or 310 s after the handover or the attempt, on the members' clocks",
 		Why:     "Consul retries the expiry until it succeeds, without looking at renewals.",
+		Variant: "on-retry",
+		Clause:  "the leader had been deposed or had tried to hand over, and now retries the expiries that failed then",
 	})
 	LateRenewal = rule(Rule{
 		Name: "late-renewal", Effect: Attributed,
@@ -57,6 +76,8 @@ var (
 		Node:     "any",
 		Period:   "one TTL, not counting faults, and at most until 0.5 s after a later grant or revocation",
 		Why:      "The end of the session has been proposed already.",
+		Variant:  "after-late-renewal",
+		Clause:   "the session's end may already have been proposed when the renewal came",
 	})
 	ExpiryDuringRenewal = rule(Rule{
 		Name: "expiry-during-renewal", Effect: Attributed,
@@ -66,6 +87,8 @@ var (
 		Node:     "any",
 		Period:   "at most until 0.5 s after a later grant or revocation",
 		Why:      "The leader does not check again whether the lease has expired, and its revocation is under way.",
+		Variant:  "during-renewal",
+		Clause:   "the lease fell due while the keep-alive was in flight",
 	})
 	ReusedLeaseID = rule(Rule{
 		Name: "reused-lease-id", Effect: Attributed,
@@ -75,6 +98,8 @@ var (
 		Node:     "any",
 		Period:   "from 7 s before the grant until the leader has applied it",
 		Why:      "etcd revokes an expired lease by its ID alone.",
+		Variant:  "of-reused-id",
+		Clause:   "an earlier lease with this ID was due to expire then",
 	})
 	RestartedLeader = rule(Rule{
 		Name: "restarted-leader", Effect: Attributed, windows: restartedLeaders,
@@ -88,10 +113,10 @@ var (
 	SecondSnapshot = rule(Rule{
 		Name: "second-snapshot", Effect: Attributed, windows: secondSnapshots,
 		Checkers: []string{"log"},
-		Event:    "one process receives a second snapshot",
+		Event:    "one process receives a second snapshot, and has not shown that it applied the first",
 		Anomaly:  "a panic (variant received-snapshot-is-gone)",
 		Node:     "that node",
-		Period:   "until the process ends",
+		Period:   "until it saves a later snapshot, acknowledges a write or ends",
 		Why:      "etcd deletes the first snapshot, which it may not have applied.",
 	})
 	OlderSnapshot = rule(Rule{
@@ -111,6 +136,8 @@ var (
 		Node:     "that node",
 		Period:   "until its next snapshot from a leader, or until the process ends",
 		Why:      "hashicorp/raft takes the snapshot's members, and does not read the later ones in its log again.",
+		Variant:  "after-outdated-snapshot",
+		Clause:   "a node had installed a snapshot that was behind its log",
 	})
 	RemovedMember = rule(Rule{
 		Name: "removed-member", Effect: Attributed, windows: removals,
@@ -122,13 +149,14 @@ var (
 		Why:      "The member has applied its own removal, and was about to exit.",
 	})
 	RacingHeartbeat = rule(Rule{
-		Name: "racing-heartbeat", Effect: Attributed, windows: delayedNodes,
+		Name: "racing-heartbeat", Effect: Attributed,
 		Checkers: []string{"wire"},
 		Event:    "a process enters a term that has a leader only after it has entered a higher one",
 		Anomaly:  "its term falls (variant skipped-term)",
 		Node:     "that node",
 		Period:   "3 s, not counting faults that delay the node or its messages",
 		Why:      "hashicorp/raft handles heartbeats outside its main goroutine.",
+		Variant:  "skipped-term",
 	})
 	RacingCandidacy = rule(Rule{
 		Name: "racing-candidacy", Effect: Attributed,
@@ -138,11 +166,11 @@ var (
 		Node:     "that node",
 		Period:   "0.1 s; if it logged by then that it follows again, until it answers in the new term",
 		Why:      "hashicorp/raft stores a heartbeat's term if the node is a candidate, without comparing it again.",
+		Variant:  "new-candidate",
 	})
 )
 
 func restartedLeaders(l *Ledger) (all []Window) {
-	commits := func(c history.Call) bool { return c.F() == "write" || c.F() == "put" }
 	for _, w := range l.untilSuccess(restarts(l), commits) {
 		if i := slices.IndexFunc(l.notes.Claims, func(c history.Said[history.Claim]) bool {
 			return c.Node == w.Node && w.overlaps(c.At, c.At)
@@ -153,21 +181,55 @@ func restartedLeaders(l *Ledger) (all []Window) {
 	return all
 }
 
+// secondSnapshots returns the periods in which a process has received a snapshot, and may not have applied the one
+// before it.
 func secondSnapshots(l *Ledger) (all []Window) {
-	ends := map[string]time.Duration{} // by node: the end of the process that received its last snapshot
-	last := map[string]uint64{}        // the index of that snapshot, or 0 if the history does not have it
+	previous := map[string]history.Said[history.Told]{} // by node
 	for _, t := range l.notes.Told {
 		if t.What.What != history.ToldInstalledSnapshot {
 			continue
 		}
-		repeated := last[t.Node] != 0 && last[t.Node] == t.What.SnapshotIndex // etcd logs each snapshot twice
-		if t.At < ends[t.Node] && !repeated {
-			all = append(all, Window{Node: t.Node, From: t.At, To: after(ends[t.Node], margin)})
+		first, ok := previous[t.Node]
+		index := first.What.SnapshotIndex                // 0 if the history does not have it
+		if index != 0 && index == t.What.SnapshotIndex { // etcd logs each snapshot twice
+			continue
 		}
-		ends[t.Node] = l.ended(t.Node, t.At)
-		last[t.Node] = t.What.SnapshotIndex
+		previous[t.Node] = t
+		if !ok {
+			continue
+		}
+
+		if until := min(appliedBy(l, first), l.ended(t.Node, first.At)); t.At < until {
+			all = append(all, Window{Node: t.Node, From: t.At, To: after(until, margin)})
+		}
 	}
 	return all
+}
+
+// appliedBy returns a time by which a node had applied a snapshot that it had received, or [history.Never].
+func appliedBy(l *Ledger, received history.Said[history.Told]) time.Duration {
+	at := l.untilSuccess([]Window{{Node: received.Node, To: received.At}}, commits)[0].To
+	for _, t := range l.notes.Told {
+		saved := t.Node == received.Node && t.What.What == history.ToldSavedSnapshot
+		if index := received.What.SnapshotIndex; saved && index != 0 && t.What.SnapshotIndex > index {
+			return min(at, t.At)
+		}
+	}
+	return at
+}
+
+// commits reports whether a node answers a call only once it has applied the call's own entry.
+func commits(c history.Call) bool { return c.F() == "write" || c.F() == "put" }
+
+// Precondition returns the name by which a known bug requires the rule.
+func (r *Rule) Precondition() history.Precondition { return history.Precondition(r.Name) }
+
+// Meets reports whether a precondition holds for a node at some time. One that needs more than a node and a time never
+// does: its checker decides it, and names it in the finding.
+func (l *Ledger) Meets(p history.Precondition, node string, at time.Duration) bool {
+	return slices.ContainsFunc(Table, func(r *Rule) bool {
+		return r.Precondition() == p && r.Effect == Attributed && r.windows != nil && l.Covers(r, node, at, at)
+	})
 }
 
 // HeartbeatRaced decides [RacingHeartbeat]. high is a node's first message in some term, and low is its later message
@@ -175,10 +237,12 @@ func secondSnapshots(l *Ledger) (all []Window) {
 func (l *Ledger) HeartbeatRaced(node string, high, low history.Message, entered, led time.Duration) bool {
 	const soon = 3 * time.Second
 	skipped := low.Started == high.Started && entered > cmp.Or(high.Asked, high.Sent) && led <= low.Sent
-	return skipped && l.Uncovered(RacingHeartbeat, high.Sent, entered, node) <= soon
+	return skipped && l.Uncovered(delayed, high.Sent, entered, node) <= soon
 }
 
-// delayedNodes returns the periods in which a fault may hold back a node's work or its messages.
+// delayed covers the periods in which a fault may hold back a node's work or its messages.
+var delayed = &Rule{windows: delayedNodes}
+
 func delayedNodes(l *Ledger) (all []Window) {
 	for _, f := range l.notes.Faults {
 		nodes := slices.Concat(f.Took.Down, f.Took.Frozen, f.Took.Disk)

@@ -21,6 +21,11 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
 			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
 		},
+		StalledRevoke: {
+			explains(run(deposed, slowDisk).Explain(due), run(deposed).Explain(due)),
+			explains(run(deposed, slowDisk).Explain(due), run(deposed, slowDisk, held(9*s, 11*s)).Explain(due)),
+			explains(run(deposed, slowDisk).Explain(due), run(deposed, faultAt(s, 2*s, history.Impact{Disk: n1})).Explain(due)),
+		},
 		LatePromotion: {
 			explains(run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s, 99*s)), run(deposed, held(0, 12*s)).Explain(expiry(20*s, 100*s, 80*s+1, 99*s))),
 			explains(run(deposed, held(margin, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(margin+1, 12*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
@@ -85,6 +90,9 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 		SecondSnapshot: {
 			begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s)),
 			begins(3*s, installed(9, s), installed(9, 2*s), installed(12, 3*s)),
+			needs(saved(9, 2*s), saved(10, 2*s), installed(9, s), installed(12, 3*s)),
+			ends(4*s+margin, installed(9, s), installed(12, 3*s), saved(10, 4*s)),
+			ends(20*s+margin, installed(9, s), installed(12, 3*s), succeeded(t, "put")),
 		},
 		OlderSnapshot: {
 			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),

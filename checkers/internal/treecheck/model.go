@@ -305,9 +305,9 @@ func (t *trial) indexed(op kvtree.Op, index uint64) bool {
 	if newest == 0 {
 		return t.bindStore(index)
 	}
-	// Consul overlooks the tombstone of a shorter prefix. Both answers pass here; [Regression] reports if the index
+	// Consul overlooks the tombstone of a shorter prefix. Both answers pass here; [Regressions] reports if the index
 	// went back.
-	if parent > newest && t.choose(2) == 0 {
+	if parent > newest && !t.call.OverlooksParents && t.choose(2) == 0 {
 		newest = parent
 	}
 	return t.bind(newest, index)

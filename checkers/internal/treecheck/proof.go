@@ -60,10 +60,10 @@ func covers(op kvtree.Op, name string) bool {
 	return op.Key == name || op.Verb.OnPrefix() && strings.HasPrefix(name, op.Key)
 }
 
-// Regression searches linearizable calls for two listings of one prefix, where the later listing has the lower index.
-// The model allows that only after the delete of a shorter prefix. It returns the earlier listing, that delete and the
-// later listing, or nil.
-func Regression(calls []*Call) []*Call {
+// Regressions searches linearizable calls for two listings of one prefix, where the later listing has the lower index.
+// The model allows that only after the delete of a shorter prefix. Each proof is the earlier listing, that delete and
+// the later listing.
+func Regressions(calls []*Call) (proofs [][]*Call) {
 	listings := slices.DeleteFunc(slices.Clone(calls), func(c *Call) bool {
 		return c.Request.Txn || c.Request.Writes() || !c.Request.Ops[0].Verb.OnPrefix() || c.IgnoreIndex
 	})
@@ -84,11 +84,13 @@ func Regression(calls []*Call) []*Call {
 		}
 		for _, c := range slices.Backward(calls) {
 			if c.Begin <= later.End && c.deletesParentOf(prefix) {
-				return []*Call{earlier, c, later}
+				proofs = append(proofs, []*Call{earlier, c, later})
+				delete(highest, prefix) // the next listings show the same regression
+				break
 			}
 		}
 	}
-	return nil
+	return proofs
 }
 
 func (c *Call) deletesParentOf(prefix string) bool {

@@ -28,6 +28,8 @@ type Call struct {
 	Answer *kvtree.Answer
 	// IgnoreIndex leaves the index of a read unchecked.
 	IgnoreIndex bool
+	// OverlooksParents requires the index of a listing to ignore the delete of a shorter prefix. Otherwise it may or not.
+	OverlooksParents bool
 	// Previous is the call of the same client that ended just when this one began, if there is one. It comes first.
 	Previous *Call
 }

@@ -46,7 +46,7 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 		" (default: the one that the history records, or "+string(serial.StrictSerializable)+")")
 	f.known = tolerateKnownBugs
 	flags.Var(&f.known, "known-bugs", "how to treat upstream bugs that have no fix in the target's release series: "+
-		"tolerate (accept or avoid them) or fail")
+		"tolerate (accept or avoid them), fail, or fail:ID,... for single bugs")
 	flags.Var(&f.Accept, "accept", "YAML file of findings that do not fail a run, each with a signature and a reason")
 	flags.Var(&f.thresholds, "threshold",
 		"limits that the run must keep, such as 'failover.max<3s' or 'downtime{kill}.median<1s'")
@@ -87,6 +87,7 @@ func (f *Flags) Options(w io.Writer) checking.Options {
 		Accepted:         f.Accept.findings,
 		Thresholds:       f.thresholds,
 		FailOnKnownBugs:  f.known == failOnKnownBugs,
+		FailOnBugs:       f.known.ids(),
 	}
 }
 

@@ -30,7 +30,9 @@ func (f *Flags) CheckExpectation(
 	var obstacles []string
 	for _, name := range names {
 		checker, _, _ := strings.Cut(name, "/")
-		accepted := slices.ContainsFunc(f.Accept.findings, func(b history.KnownBug) bool { return b.Causes(name) })
+		accepted := slices.ContainsFunc(f.Accept.findings, func(b history.KnownBug) bool {
+			return b.Causes(name) && !isConditional(b) && !slices.Contains(f.known.ids(), b.ID)
+		})
 		switch {
 		case !slices.Contains(used, checker):
 			obstacles = append(obstacles, describeAbsent(checker, about, used))

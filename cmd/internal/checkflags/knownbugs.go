@@ -1,11 +1,13 @@
 package checkflags
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 // knownBugsFlag says how to treat known upstream bugs; it implements [pflag.Value].
@@ -20,63 +22,34 @@ func (k *knownBugsFlag) String() string { return string(*k) }
 func (k *knownBugsFlag) Type() string   { return "string" }
 
 func (k *knownBugsFlag) Set(text string) error {
-	if value := knownBugsFlag(text); value == tolerateKnownBugs || value == failOnKnownBugs {
-		*k = value
+	value := knownBugsFlag(text)
+	namesBugs := value.ids() != nil && !slices.Contains(value.ids(), "")
+	if value != tolerateKnownBugs && value != failOnKnownBugs && !namesBugs {
+		return errors.New("use tolerate or fail, or name bugs as in fail:etcd#22209,etcd#13871")
+	}
+	*k = value
+	return nil
+}
+
+// ids returns the bugs that the value names.
+func (k knownBugsFlag) ids() []string {
+	list, ok := strings.CutPrefix(string(k), string(failOnKnownBugs)+":")
+	if !ok {
 		return nil
 	}
-	return fmt.Errorf("use %s or %s", tolerateKnownBugs, failOnKnownBugs)
+	return strings.Split(list, ",")
 }
 
-// acceptFile is the file of --accept. See docs/etcd-consul/nightly.md#known-bugs.
-type acceptFile struct {
-	// Findings lists the findings to tolerate.
-	Findings []struct {
-		// Signature is the exact signature that a run prints, such as "lease/broken-lease/early-expiry". It is
-		// required.
-		Signature string `yaml:"signature"`
-		// Reason says why the finding is acceptable, and is shown with it. It is required.
-		Reason string `yaml:"reason"`
-	} `yaml:"findings"`
-}
-
-// Accept is a file of accepted findings; it implements [pflag.Value].
-type Accept struct {
-	path     string
-	findings []history.KnownBug
-}
-
-func (a *Accept) String() string { return a.path }
-func (a *Accept) Type() string   { return "file" }
-
-// Reasons returns the reasons by signature.
-func (a *Accept) Reasons() map[string]string {
-	reasons := map[string]string{}
-	for _, f := range a.findings {
-		reasons[f.Signatures[0]] = f.About
+// CheckKnownBugs returns an error if --known-bugs names a bug that is neither among those listed nor accepted. The bug
+// that was meant would stay tolerated, and look fixed.
+func (f *Flags) CheckKnownBugs(listed []history.KnownBug) error {
+	var known []string
+	for _, b := range slices.Concat(listed, f.Accept.findings) {
+		known = append(known, b.Name())
 	}
-	return reasons
-}
-
-func (a *Accept) Set(path string) error {
-	*a = (Accept{path: path})
-	if path == "" { // the default, which a run records like any other value
-		return nil
-	}
-	var file acceptFile
-	doc, err := yamlfile.Load(path, &file)
-	if err != nil {
-		return err
-	}
-	for i, e := range file.Findings {
-		line, _ := doc.Locate(fmt.Sprintf("findings[%d]", i))
-		switch reason := strings.Join(strings.Fields(e.Reason), " "); {
-		case !strings.Contains(e.Signature, "/"):
-			return fmt.Errorf("%s:%d: a finding needs its signature as a run prints it, such as "+
-				"lease/broken-lease/early-expiry, got %q", path, line, e.Signature)
-		case reason == "":
-			return fmt.Errorf("%s:%d: give a reason for accepting %q", path, line, e.Signature)
-		default:
-			a.findings = append(a.findings, history.KnownBug{About: reason, Signatures: []string{e.Signature}, Tolerated: true})
+	for _, id := range f.known.ids() {
+		if !slices.Contains(known, id) {
+			return fmt.Errorf("--known-bugs: no known bug has the ID %q%s", id, suggest.DidYouMean(id, known))
 		}
 	}
 	return nil

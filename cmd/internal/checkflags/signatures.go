@@ -19,29 +19,46 @@ import (
 func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 	var mistakes []string
 	for _, accepted := range a.findings {
-		if _, err := all.CheckSignature(accepted.Signatures[0]); err != nil {
-			mistakes = append(mistakes, err.Error())
+		for _, signature := range accepted.Signatures {
+			if _, err := all.CheckSignature(signature); err != nil {
+				mistakes = append(mistakes, err.Error())
+			}
 		}
 	}
 	console.Warn(w, a.path, mistakes)
 }
 
-// WarnOfUnused names the other accepted signatures that no finding has. Their variants may be misspelt.
-func (a *Accept) WarnOfUnused(w io.Writer, all checkers.Registry, results []checking.Result) {
-	var found []string
+// WarnOfConditions names the entries that [Accept.Reasons] leaves out.
+func (a *Accept) WarnOfConditions(w io.Writer) {
+	var warnings []string
+	for _, b := range a.findings {
+		if isConditional(b) {
+			warnings = append(warnings, fmt.Sprintf("%.200q has conditions, which only --accept applies; it still fails "+
+				"the job", b.Signatures[0]))
+		}
+	}
+	console.Warn(w, a.path, warnings)
+}
+
+// WarnOfMatches names the other accepted signatures that no finding has, because their variants may be misspelt. It
+// also names those that are too broad.
+func (a *Accept) WarnOfMatches(w io.Writer, all checkers.Registry, results []checking.Result) {
+	var found []checking.Finding
 	for _, r := range results {
-		for _, f := range slices.Concat(r.Findings, r.Tolerated) {
-			found = append(found, f.Signature)
-		}
+		found = slices.Concat(found, r.Findings, r.Tolerated)
 	}
-	var unused []string
+	var warnings []string
 	for _, accepted := range a.findings {
-		signature := accepted.Signatures[0]
-		if _, err := all.CheckSignature(signature); err == nil && !slices.ContainsFunc(found, accepted.Causes) {
-			unused = append(unused, fmt.Sprintf("the accepted signature %.200q matched no finding", signature))
+		matches := func(f checking.Finding) bool {
+			return accepted.Causes(f.Signature) || slices.ContainsFunc(f.Formerly, accepted.Causes)
 		}
+		signature := accepted.Signatures[0]
+		if _, err := all.CheckSignature(signature); err == nil && !slices.ContainsFunc(found, matches) {
+			warnings = append(warnings, fmt.Sprintf("the accepted signature %.200q matched no finding", signature))
+		}
+		warnings = append(warnings, reports.Outdated(accepted.Signatures, reports.FormerSignatures(results))...)
 	}
-	console.Warn(w, a.path, unused)
+	console.Warn(w, a.path, warnings)
 }
 
 // AbsentCheckers returns a warning for each checker that an expectation names, but that did not check the run.

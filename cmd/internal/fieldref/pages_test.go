@@ -89,6 +89,7 @@ timestamp is in the format of RFC 3339. A field that is empty, zero or false may
 		{"### Impact", "history.Impact", fields},
 		{"## Notes", "", notes},
 		{"### Alarm", "history.Alarm", fields},
+		{"### Backtrace", "history.Backtrace", fields},
 		{"### Alias", "history.Alias", fields},
 		{"### Capacity", "history.Capacity", fields},
 		{"### Claim", "history.Claim", fields},

@@ -54,8 +54,8 @@ type observedNode struct {
 	// current is last, updated by later claims. It is nil while the node does not answer.
 	current *history.Status
 	claims  map[history.Claim]bool
-	alarms  nodelog.AlarmLimit // of the current process
-	gaps    []history.Gap      // those that were recorded
+	alarms  processAlarms
+	gaps    []history.Gap // those that were recorded
 	alias   string
 	// progress is the last note of its progress as a leader.
 	progress struct {
@@ -243,7 +243,7 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 	restarting := func() {
 		o.silent(node)
 		o.expectReload(node, nil)
-		o.update(node, func(n *observedNode) { n.alarms = nodelog.AlarmLimit{} })
+		o.forgetProcess(node)
 	}
 	missed := func(gap history.Gap) { o.gap(node, gap) }
 	return &nodelog.Tap{Writer: w, OnReset: restarting, OnGap: missed, OnLine: func(line []byte) {
@@ -279,29 +279,6 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 			}
 		}
 	}}
-}
-
-// alarm records a log line if it reports a serious error.
-func (o *Observer) alarm(node string, line []byte) {
-	kind, found := "", false
-	if a, ok := o.target.(target.AlarmParser); ok {
-		kind, found = a.Alarm(line)
-	}
-	if !found {
-		kind, found = target.ParseAlarm(line)
-		if !found {
-			return
-		}
-	}
-
-	var gap *history.Gap
-	o.update(node, func(n *observedNode) { gap = n.alarms.Admit(kind, line, time.Now()) })
-	if gap != nil {
-		o.gap(node, *gap)
-		return
-	}
-	text := foreign.ClipLogLine(string(line), nodelog.MaxQuoted)
-	o.record.Observed(node, history.FAlarm, Encode(history.Alarm{What: kind, Line: text}))
 }
 
 // gap records a gap in a node's log or alarms, once for each cause.

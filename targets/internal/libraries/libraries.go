@@ -1,28 +1,36 @@
 // Package libraries has the known bugs of Go libraries. Such a bug belongs to every server that contains the library.
 package libraries
 
-import "github.com/sunder-dev/sunder/harness/target"
+import (
+	"github.com/sunder-dev/sunder/checkers/precondition"
+	"github.com/sunder-dev/sunder/harness/target"
+)
 
 // HashicorpRaft is the path of that module.
 const HashicorpRaft = "github.com/hashicorp/raft"
 
-// HashicorpRaftBugs are its bugs that sunder can observe, in all releases up to v1.8.0 at least. Their Since and Fixed
-// must stay empty for as long as Consul lists them beside the bugs of its own releases.
+// hashicorpRaftSeen is the newest release that is known to have the bugs below.
+const hashicorpRaftSeen = "v1.8.0"
+
+// HashicorpRaftBugs are its bugs that sunder can observe.
 var HashicorpRaftBugs = []target.UpstreamBug{
 	{
 		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
 		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
 	},
 	{
 		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
-		Narrow: true, Signatures: []string{"wire/forgotten-term/skipped-term", "wire/forgotten-term/new-candidate"},
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Narrow: true, AtMost: "5+2%",
+		Signatures: []string{"wire/forgotten-term/skipped-term", "wire/forgotten-term/new-candidate"},
 	},
 	{
 		Ref: "consul/outdated-snapshot", About: "a snapshot that is behind a server's log sets its members back",
-		Narrow: true, Signatures: []string{"state/diverged-state/members-after-outdated-snapshot"},
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Narrow: true, When: precondition.OutdatedSnapshot,
+		Signatures: []string{"state/diverged-state/members-after-outdated-snapshot"},
 	},
 	{
 		Ref: "consul/outdated-snapshot", About: "such a snapshot deletes a server's later entries, and it cannot start again",
-		Signatures: []string{"log/panic/panic-log-not-found"},
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Signatures: []string{"log/panic/panic-log-not-found"},
 	},
 }

@@ -1,0 +1,122 @@
+package checking
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// knownBugs decides which known bug a finding is, and whether that is tolerated.
+type knownBugs struct {
+	options Options
+	// bugs are the findings that the user accepts now, and then those that the run recorded.
+	bugs    []history.KnownBug
+	excuses *excuse.Ledger
+}
+
+func (o Options) knownBugs(h *history.History) knownBugs {
+	t, _ := h.Test()
+	known := knownBugs{options: o, excuses: excuse.For(h)}
+	for _, b := range slices.Concat(o.Accepted, t.KnownBugs) {
+		affected := true // the run has recorded only those of the target's bugs that it has
+		if b.Ref == "" {
+			b, affected = b.For(t)
+		}
+		if affected && b.Avoided == "" {
+			known.bugs = append(known.bugs, b)
+		}
+	}
+	return known
+}
+
+// Tolerates reports whether a finding of the named checker matches a known bug that does not affect the verdict.
+func (o Options) Tolerates(h *history.History, checker string, f Finding) bool {
+	known := o.knownBugs(h)
+	known.identify(checker, &f)
+	return known.tolerates(f.Known)
+}
+
+func (k knownBugs) tolerates(b *history.KnownBug) bool {
+	return excuse.Tolerates(b, k.options.FailOnKnownBugs) && !slices.Contains(k.options.FailOnBugs, b.Name())
+}
+
+// identify sets the signature of a finding, and the first known bug that has it and whose precondition holds.
+func (k knownBugs) identify(checker string, f *Finding) {
+	prefix := checker + "/" + prose.Slug(f.Anomaly.Name) + "/"
+	f.Signature = strings.TrimSuffix(prefix+f.Variant, "/")
+	for _, b := range k.bugs {
+		if b.Symptom != "" && f.HasSignature(b.Symptom) && k.holds(b.When, *f) {
+			f.Signature = b.Signatures[0]
+			f.Variant = strings.TrimPrefix(f.Signature, prefix)
+			f.Formerly = nil
+		}
+	}
+
+	for i, b := range k.bugs {
+		matches := b.Causes(f.Signature) || slices.ContainsFunc(f.Formerly, b.Causes)
+		if matches && k.holds(b.When, *f) {
+			f.Known = &k.bugs[i]
+			return
+		}
+	}
+}
+
+// HasSignature reports whether a signature is that of the finding, or was in an earlier release.
+func (f Finding) HasSignature(signature string) bool {
+	return f.Signature == signature || slices.Contains(f.Formerly, signature)
+}
+
+// holds reports whether a finding and each of its repeats meet a precondition.
+func (k knownBugs) holds(p history.Precondition, f Finding) bool {
+	if p == "" || p == f.Precondition {
+		return true
+	}
+	unmet := func(o occurrence) bool { return !k.excuses.Meets(p, o.node, o.at) }
+	return len(f.others) == f.Repeats && !unmet(f.occurrence()) && !slices.ContainsFunc(f.others, unmet)
+}
+
+// excess says which tolerated bug a checker has found more often than the bug's bound allows, or returns "".
+func excess(tolerated []Finding, tally *Tally, length time.Duration) string {
+	items := *cmp.Or(tally, &Tally{Unit: "item"})
+	counts := map[*history.KnownBug]int{}
+	for _, f := range tolerated {
+		counts[f.Known] += 1 + f.Repeats
+	}
+
+	for _, f := range tolerated {
+		limit, err := f.Known.AtMost.Limit(items.total(), length)
+		if err != nil {
+			return fmt.Sprintf("the bound of %s cannot be read: %v", prose.Printable(f.Known.String()), err)
+		}
+		if f.Known.Ref != "" && tally != nil { // as with any excuse; what users accept has only their own bound
+			limit = min(limit, items.total()/2)
+		}
+		if n := counts[f.Known]; n > limit {
+			return fmt.Sprintf("%s showed %s in %s, but at most %d are tolerated; another bug may hide behind it",
+				prose.Printable(f.Known.String()), prose.Count(n, "time"), prose.Count(items.total(), items.Unit), limit)
+		}
+	}
+	return ""
+}
+
+// tolerating moves an item from the checked ones to the excused ones for each tolerated violation.
+func (t Tally) tolerating(tolerated []Finding) Tally {
+	if len(tolerated) == 0 {
+		return t
+	}
+	excused := map[string]int{}
+	maps.Copy(excused, t.Excused)
+	for _, f := range tolerated {
+		excused[excuse.KnownBug.Name] += 1 + f.Repeats
+		t.Checked = max(0, t.Checked-1-f.Repeats)
+	}
+	t.Excused = excused
+	return t
+}

@@ -1,0 +1,194 @@
+package history
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/semver"
+)
+
+// KnownBug is a bug that the system under test was known to have before the run. A target lists it, or a user accepts
+// it.
+type KnownBug struct {
+	// ID names the bug, as in "etcd#22209". Several records can share one; see [KnownBug.Name].
+	ID string `json:"id,omitempty"`
+	// Ref says where the bug is reported. It is empty for a finding that the user accepted.
+	Ref string `json:"ref,omitempty"`
+	// About describes the bug in a few words, or is the user's reason for accepting it.
+	About string `json:"about"`
+	// Signatures are the signatures of the findings that it causes.
+	Signatures []string `json:"signatures"`
+	// Target names the only target that has the bug. It is empty for any target, and in a target's own list.
+	Target string `json:"target,omitempty"`
+
+	// Library is the path of the Go module that has the bug, if that is not the server. The versions below are then
+	// those of the module.
+	Library string `json:"library,omitempty"`
+	// Since is the first affected release, such as "v3.7.0"; empty if all earlier releases are affected.
+	Since string `json:"since,omitempty"`
+	// Fixed has the first fixed release of each series that got a fix. Series after the last one are not affected.
+	Fixed []string `json:"fixed,omitempty"`
+	// LastSeen is the newest release that has shown the bug. A later one is assumed to have it too, and runs say that.
+	LastSeen string `json:"last_seen,omitempty"`
+
+	// When is the evidence that the history must have for a finding to be this bug; empty if it needs none.
+	When Precondition `json:"when,omitempty"`
+	// Symptom is a broader signature. A finding that has it, and meets the precondition, gets the first of Signatures.
+	Symptom string `json:"symptom,omitempty"`
+	// AtMost limits how often each checker may find a tolerated bug. Beyond it, the verdict is unknown.
+	AtMost Bound `json:"at_most,omitempty"`
+
+	// Narrow says that no other bug is likely to have these signatures. Only such a bug of a target is tolerated.
+	Narrow bool `json:"-"`
+	// Trigger names what provokes the bug, if it wrecks the rest of a run: target.StalledGoroutines, or some requests; see
+	// workload.Avoider.
+	Trigger string `json:"-"`
+	// Planted names a planted bug that has the same signature.
+	//
+	// Deprecated: It has no effect. A planted bug must be found under the tolerance that every run has.
+	Planted string `json:"-"`
+
+	// FixedIn is the first release of the run's series that has a fix; empty if there is none.
+	FixedIn string `json:"fixed_in,omitempty"`
+	// AssumedIn is the run's release, if that is later than LastSeen.
+	AssumedIn string `json:"assumed_in,omitempty"`
+	// Tolerated says that its findings do not make the run invalid.
+	Tolerated bool `json:"tolerated,omitempty"`
+	// Avoided names the trigger that the workloads left out, because the bug would wreck the rest of the run.
+	Avoided string `json:"avoided,omitempty"`
+}
+
+// Precondition names the evidence of a known bug's cause. Package checkers/precondition has them.
+type Precondition string
+
+// anyRace is the signature of a data race whose functions are unknown. Those of other races begin with it.
+const anyRace = "log/panic/warning-data-race"
+
+// Causes reports whether the bug has a signature. The signature of an unknown data race stands for all races.
+func (b KnownBug) Causes(signature string) bool {
+	return slices.Contains(b.Signatures, signature) ||
+		strings.HasPrefix(signature, anyRace+"/") && slices.Contains(b.Signatures, anyRace)
+}
+
+// Name returns the ID, which defaults to Ref. A user's finding may have neither.
+func (b KnownBug) Name() string { return cmp.Or(b.ID, b.Ref) }
+
+// String names the bug for a sentence.
+func (b KnownBug) String() string {
+	return cmp.Or(b.Name(), "an accepted finding") + " (" + b.About + ")"
+}
+
+// In returns the bug with its FixedIn and AssumedIn for a run of some releases, and whether any of them has it. A
+// version that is not semantic has only the bugs that name no release.
+func (b KnownBug) In(versions []string) (_ KnownBug, affected bool) {
+	unfixed := false
+	for _, version := range versions {
+		has, fixedIn := b.affects(version)
+		if !has {
+			continue
+		}
+		affected = true
+		unfixed = unfixed || fixedIn == ""
+		b.FixedIn = fixedIn
+		if b.LastSeen != "" && semver.Compare(version, b.LastSeen) > 0 {
+			b.AssumedIn = version
+		}
+	}
+	if unfixed {
+		b.FixedIn = ""
+	}
+	return b, affected
+}
+
+// affects reports whether a release has the bug, and which later release of its series is the first without it.
+func (b KnownBug) affects(version string) (affected bool, fixedIn string) {
+	if !semver.IsValid(version) {
+		return b.Since == "" && len(b.Fixed) == 0, ""
+	}
+	if semver.Compare(version, b.Since) < 0 {
+		return false, ""
+	}
+	later := len(b.Fixed) == 0
+	for _, fixed := range b.Fixed {
+		if semver.MajorMinor(fixed) == semver.MajorMinor(version) {
+			return semver.Compare(version, fixed) < 0, fixed
+		}
+		later = later || semver.Compare(version, fixed) < 0
+	}
+	return later, ""
+}
+
+// For is [KnownBug.In] for the target of a run, or for its release of the bug's library.
+func (b KnownBug) For(t Test) (_ KnownBug, affected bool) {
+	name, versions, _ := strings.Cut(t.Target, "@")
+	if b.Target != "" && b.Target != name {
+		return b, false
+	}
+	if b.Library == "" {
+		return b.In(strings.Split(cmp.Or(versions, t.ServerVersion), ","))
+	}
+
+	version, known := t.Libraries[b.Library]
+	if known && version == "" {
+		return b, false
+	}
+	return b.In([]string{version})
+}
+
+// formerPreconditions are those that the checkers of earlier releases applied by themselves, by signature.
+var formerPreconditions = map[string]KnownBug{
+	"log/panic/received-snapshot-is-gone":  {When: "second-snapshot"},
+	"log/panic/own-id-is-unknown":          {When: "removed-member"},
+	"log/panic/database-ahead-of-snapshot": {When: "restarted-leader"},
+	"recovery/no-restart/older-snapshot-saved-last": {
+		When: "older-snapshot", Symptom: "recovery/no-restart/failed-to-read-wal-cannot-be-repaired",
+	},
+}
+
+// migrate fills in the precondition of a bug that an earlier release recorded, which is one without an ID.
+func (b *KnownBug) migrate() {
+	if b.ID == "" && b.When == "" && len(b.Signatures) > 0 {
+		former := formerPreconditions[b.Signatures[0]]
+		b.When = former.When
+		b.Symptom = former.Symptom
+	}
+}
+
+// Bound limits how often a bug may show. It is a count, as in "3", a share of the checker's items, as in "2%", a count
+// for each hour of the run, as in "10/h", or a sum of these, as in "3+2%". The empty bound allows any number.
+type Bound string
+
+// Limit returns how many findings the bound allows among a checker's items, in a run of some length.
+func (b Bound) Limit(items int, length time.Duration) (int, error) {
+	if b == "" {
+		return math.MaxInt, nil
+	}
+	limit := 0.0
+	for term := range strings.SplitSeq(string(b), "+") {
+		term = strings.TrimSpace(term)
+		scale := 1.0
+		if number, ok := strings.CutSuffix(term, "%"); ok {
+			term = number
+			scale = float64(items) / 100
+		} else if number, ok := strings.CutSuffix(term, "/h"); ok {
+			term = number
+			scale = length.Hours()
+		}
+
+		n, err := strconv.ParseFloat(strings.TrimSpace(term), 64)
+		if inRange := n >= 0 && n <= math.MaxInt32; err != nil || !inRange {
+			return 0, fmt.Errorf("%.40q: %w", string(b), errNoBound)
+		}
+		limit += n * scale
+	}
+	const rounding = 1e-9 // 29 % of 100 items are 29
+	return int(min(limit+rounding, math.MaxInt32)), nil
+}
+
+var errNoBound = errors.New("a bound is a count, a percentage, a count per hour or a sum, such as 3, 2%, 10/h or 3+2%")
