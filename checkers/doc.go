@@ -18,6 +18,8 @@
 //
 // The threshold checker, in package liveness, has no entry: it runs whenever there are thresholds.
 //
+// Package [precondition] names the evidence that a known bug can require.
+//
 // The algorithms behind them are implementation details:
 //
 //	register   decides whether the operations on one register are linearizable

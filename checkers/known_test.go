@@ -117,6 +117,8 @@ func TestEachRepeatNeedsThePrecondition(t *testing.T) {
 	accepted := history.KnownBug{Signatures: []string{"log/panic/panic-oh"}, When: precondition.SecondSnapshot, Tolerated: true}
 	for second, want := range map[string]checking.Verdict{"n1": checking.Valid, "n2": checking.Invalid} {
 		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
+		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
 		for at := range 2 {
 			checktest.AddNote(t, h, at, history.Observer, history.FTold, "n1", history.Told{What: history.ToldInstalledSnapshot})
 		}

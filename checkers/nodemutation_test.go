@@ -52,7 +52,7 @@ func legalObservations(r *rand.Rand) (all []nodeStep) {
 				terms[o.node] = 0
 			}
 			if o.what == "disk error" {
-				all = append(all, nodeStep{what: history.FAlarm, node: o.node, at: at + time.Millisecond, term: 1})
+				all = append(all, nodeStep{what: history.FAlarm, node: o.node, at: at + time.Millisecond, term: 1, hash: diskError})
 			}
 		}
 		if o.what != "erase" && (o.node == leader || r.IntN(2) == 0) {
@@ -113,7 +113,7 @@ func observationEvents(i int, o nodeStep) []history.Event {
 	case history.FHash:
 		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node, history.Hash{Revision: o.position, Sum: fmt.Sprint("sum", o.hash)})
 	case history.FAlarm:
-		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node, history.Alarm{What: "panic", Line: "panic: oh dear"})
+		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node, history.Alarm{What: "panic", Line: "panic: oh dear: " + o.hash})
 	default:
 		e = checktest.NoteEvent(o.at, history.Observer, o.what, o.node,
 			history.Status{Role: o.role, Term: o.term, Vague: o.vague, Applied: o.position, Hash: o.hash})
@@ -179,10 +179,13 @@ func statesDiffer(all []nodeStep) bool {
 	})
 }
 
+// diskError is the hash of an alarm that names the error of its disk.
+const diskError = "input/output error"
+
 func unexcusedAlarm(all []nodeStep) bool {
 	return slices.ContainsFunc(all, func(a nodeStep) bool {
-		return a.what == history.FAlarm &&
-			!slices.ContainsFunc(all, func(o nodeStep) bool { return o.covers(a.node, a.at, a.at, "disk error") })
+		failed := slices.ContainsFunc(all, func(o nodeStep) bool { return o.covers(a.node, a.at, a.at, "disk error") })
+		return a.what == history.FAlarm && (!failed || a.hash != diskError)
 	})
 }
 

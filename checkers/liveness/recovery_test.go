@@ -134,11 +134,12 @@ func TestAnOlderSnapshotNamesAFailedStart(t *testing.T) {
 		reason, want string
 	}{
 		{[]history.Told{received, older}, wal, "older-snapshot-saved-last"},
-		{[]history.Told{older, received}, wal, unreadableWAL},
+		{[]history.Told{older, received}, wal, "failed-to-read-wal-cannot-be-repaired"},
 		{[]history.Told{received, older}, "bad database", "bad-database"},
 	} {
 		r := passingRun()
 		r.recovers, r.failedStarts, r.exitReason, r.told = false, 5, tt.reason, tt.told
+		r.test.KnownBugs = []history.KnownBug{{Ref: "db#1", Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"}}}
 		got := checktest.Check(t, "recovery", r.history(t))
 		require.Equal(t, checking.Invalid, got.Verdict, got.Why)
 		require.Equal(t, tt.want, got.Findings[0].Variant)

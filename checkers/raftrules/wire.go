@@ -122,6 +122,10 @@ func (r *raftRules) coverage() string {
 
 // report adds a violation. The culprit is the message that breaks the rule, given the others.
 func (r *raftRules) report(anomaly, variant, why string, culprit wireNote, others ...wireNote) {
+	r.found = checkutil.Group(r.found, messageViolation(anomaly, variant, why, culprit, others...))
+}
+
+func messageViolation(anomaly, variant, why string, culprit wireNote, others ...wireNote) checking.Violation {
 	x := Exchange{Anomaly: checking.Anomaly{Name: anomaly, Why: why}}
 	var proof []checking.Evidence
 	for _, m := range append(others, culprit) {
@@ -135,10 +139,10 @@ func (r *raftRules) report(anomaly, variant, why string, culprit wireNote, other
 	slices.SortStableFunc(x.Messages, func(a, b SentMessage) int { return cmp.Compare(a.Message.Sent, b.Message.Sent) })
 	f := checking.NewFinding(x.Anomaly, "", proof...)
 	f.Variant, f.Term, f.At = variant, culprit.What.Term, x.Messages[len(x.Messages)-1].Message.Sent
-	r.found = checkutil.Group(r.found, checking.Violation{Continued: true, Result: checking.Result{
+	return checking.Violation{Continued: true, Result: checking.Result{
 		Verdict: checking.Invalid, Why: why, Ops: f.Events(), Findings: []checking.Finding{f},
 		Attach: checking.Attach(KindMessages, x),
-	}})
+	}}
 }
 
 // describeMessage says what a node did by sending a message.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -264,17 +265,22 @@ func (r *raftRules) checkTerm(m wireNote) {
 		later := m.What.Started > high.What.Started ||
 			m.What.Started == high.What.Started && m.What.Asked > high.What.Sent && r.tapComplete(m)
 		if later && m.What.Term < high.What.Term && r.keptState(high, m) {
-			variant := ""
+			var race *excuse.Rule
 			switch led := r.leaderOf[m.What.Term]; {
 			case len(led) == 0:
 			case r.excuses.HeartbeatRaced(m.Node, high.What, m.What, r.entered[key], led[0].What.Sent):
-				variant = "skipped-term" // it adopted two new terms in the wrong order
+				race = excuse.RacingHeartbeat // it adopted two new terms in the wrong order
 			case r.excuses.CandidacyRaced(m.Node, high.What, m.What, led[0].What.Sent):
-				variant = "new-candidate"
+				race = excuse.RacingCandidacy
 			}
 			why := fmt.Sprintf("%s was in term %d at %s, but acted in term %d at %s%s", prose.Quote(m.Node), high.What.Term,
 				prose.Seconds(high.What.Sent), m.What.Term, prose.Seconds(m.What.Sent), restartClause(high, m))
-			r.report(checking.ForgottenTerm, variant, why, m, high)
+			v := messageViolation(checking.ForgottenTerm, "", why, m, high)
+			if race != nil {
+				v.Findings[0].Variant = race.Variant
+				v.Findings[0].Precondition = race.Precondition()
+			}
+			r.found = checkutil.Group(r.found, v)
 			break
 		}
 	}

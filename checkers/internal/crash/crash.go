@@ -148,5 +148,6 @@ func (c Crash) endsLog(log []string) bool {
 	if strings.HasPrefix(c.What.Line, rustPanic) {
 		return last == c.What.Line || last == c.Stack.Detail || backtrace.MatchString(last)
 	}
-	return c.Says(fatalLevel) || foreign.LogMessage(last) == foreign.LogMessage(c.What.Line)
+	fatal := strings.HasPrefix(c.What.What, "fatal") || c.Says(fatalLevel)
+	return fatal || foreign.LogMessage(last) == foreign.LogMessage(c.What.Line)
 }
