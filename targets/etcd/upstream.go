@@ -5,6 +5,7 @@ import (
 	"errors"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -213,22 +214,25 @@ var earlyExpiry = []string{
 
 // A knownCrash is a crash that its log line identifies.
 type knownCrash struct {
-	kind, variant string
-	logged        func(line []byte) bool
+	kind, name string
+	logged     func(line []byte) bool
 }
 
 var (
-	databaseAhead = knownCrash{"failed assertion", "database-ahead-of-snapshot", showsDatabaseAhead}
-	snapshotGone  = knownCrash{"panic", "received-snapshot-is-gone", showsSnapshotGone}
-	ownIDUnknown  = knownCrash{"panic", "own-id-is-unknown", showsOwnIDUnknown}
+	databaseAhead = knownCrash{"failed assertion", "database ahead of snapshot", showsDatabaseAhead}
+	snapshotGone  = knownCrash{"panic", "received snapshot is gone", showsSnapshotGone}
+	ownIDUnknown  = knownCrash{"panic", "own ID is unknown", showsOwnIDUnknown}
 
 	knownCrashes = []knownCrash{databaseAhead, snapshotGone, ownIDUnknown}
 )
 
-func (c knownCrash) signatures() []string { return []string{"log/panic/" + c.variant} }
+// signatures returns the signature that the alarm gives a finding; see [target.AlarmParser].
+func (c knownCrash) signatures() []string {
+	return []string{"log/panic/" + strings.ReplaceAll(strings.ToLower(c.name), " ", "-")}
+}
 
 // alarm returns the result of [Target.Alarm] for the crash.
-func (c knownCrash) alarm() string { return c.kind + " (" + c.variant + ")" }
+func (c knownCrash) alarm() string { return c.kind + " (" + c.name + ")" }
 
 func showsOwnIDUnknown(line []byte) bool {
 	return bytes.Contains(line, []byte("failed to find local ID in cluster members"))
