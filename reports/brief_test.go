@@ -28,6 +28,7 @@ func TestWritesSurviveOnlyIfThatWasChecked(t *testing.T) {
 		{checking.Result{Checker: "mutex"}, "not checked"},
 		{checking.Result{Checker: "linear", FindsLostWrites: true, Unchecked: true}, "not checked"},
 		{checking.Result{Checker: "set", FindsLostWrites: true, Tolerated: accepted}, "may have been lost"},
+		{checking.Result{Checker: "tree", FindsLostWrites: true, Tolerated: []checking.Finding{{Anomaly: checking.Anomaly{Name: checking.IndexRegression}}}}, "no acknowledged write lost"},
 		{checking.Result{Checker: "set", FindsLostWrites: true, Tally: &checking.Tally{Excused: map[string]int{"x": 1}}}, "except as excused"},
 	} {
 		r := Run{History: oneWrite(t), Results: []checking.Result{c.result}}

@@ -16,7 +16,7 @@ import (
 // KnownBug is a bug that the system under test was known to have before the run. A target lists it, or a user accepts
 // it.
 type KnownBug struct {
-	// ID names the bug, as in "etcd#22209". Several records can share one; see [KnownBug.Name].
+	// ID names the bug, as in "etcd#22209". It defaults to Ref, and several records can share one.
 	ID string `json:"id,omitempty"`
 	// Ref says where the bug is reported. It is empty for a finding that the user accepted.
 	Ref string `json:"ref,omitempty"`
