@@ -53,6 +53,12 @@ func (d *diskHistory) fault(impact history.Impact) *diskHistory {
 	return d
 }
 
+func (d *diskHistory) members(nodes ...string) *diskHistory {
+	d.at++
+	checktest.AddNote(d.t, d.h, d.at, history.Controller, history.FMembers, "", history.Members{Nodes: nodes})
+	return d
+}
+
 // all gives each node a reading in a late term.
 func (d *diskHistory) all() *diskHistory {
 	return d.states("n1", inTerm(99)).states("n2", inTerm(99)).states("n3", inTerm(99))
@@ -135,6 +141,18 @@ func TestStored(t *testing.T) {
 			d.won("n1", 2).fault(history.Impact{Erased: n2})
 			d.states("n1", voted(2, "n1")).states("n2", inTerm(0)).states("n3", inTerm(2))
 		}, checking.Valid, "", ""},
+		{"a later change of members does not lower the quorum", func(d *diskHistory) {
+			d.fault(history.Impact{Erased: []string{"n1"}}).members("n2", "n3").members("n1", "n2", "n3").won("n1", 2)
+			d.states("n1", voted(2, "n1")).states("n2", inTerm(2)).states("n3", inTerm(2)).members("n1", "n2")
+		}, checking.Invalid, "stored/unsaved-vote", ""},
+		{"a wiped disk cannot be read", func(d *diskHistory) {
+			d.won("n1", 2).fault(history.Impact{Erased: n2}).states("n1", voted(2, "n1")).states("n3", voted(2, "n1"))
+		}, checking.Valid, "", ""},
+		{"the disk of a replacement cannot be read", func(d *diskHistory) {
+			checktest.AddFault(t, d.h, "mine", history.Impact{Erased: n2}, 0, 3, func() { d.members("n1", "n3").members("n1", "n2", "n3") })
+			d.at = 3
+			d.won("n1", 2).states("n1", voted(2, "n1")).states("n3", voted(2, "n1"))
+		}, checking.Unknown, "", ""},
 		{"a power failure is no excuse", func(d *diskHistory) {
 			d.won("n1", 2).fault(history.Impact{Unsynced: n2}).states("n2", inTerm(1)).states("n3", inTerm(2))
 		}, checking.Invalid, "stored/unsaved-vote", ""},

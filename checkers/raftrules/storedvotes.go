@@ -231,7 +231,11 @@ func (v *storedVotes) leastQuorum(at time.Duration) int {
 	erased := func(node string) bool { return v.excuses.Covers(excuse.ErasedVoter, node, at, at) }
 	if slices.ContainsFunc(v.notes.MembersAt(-1), erased) {
 		learners := 0 // until a member has been added
+		changing := func(node string) bool { return v.excuses.Covers(excuse.ErasedDisk, node, at, at) }
 		for i, m := range v.notes.Memberships {
+			if m.At > at && !slices.ContainsFunc(v.notes.MembersAt(-1), changing) { // a change is recorded when it is done
+				break
+			}
 			if i > 0 && len(m.What.Nodes) > len(v.notes.Memberships[i-1].What.Nodes) {
 				learners = 1
 			}
