@@ -92,7 +92,7 @@ settings: ## generated configurations, given to sunder and to each supported ser
 	$(GO) test -tags integration ./targets/etcd -run AgreesWithEtcd -settings.all -settings.cases 500 -settings.seed $(or $(SEED),1) -timeout 60m
 	$(GO) test -tags integration ./targets/consul -run AgreesWithConsul -settings.cases 500 -settings.seed $(or $(SEED),1) -timeout 60m
 
-mutations: ## each checker of a safety property against its oracle, over 100,000 histories; 10,000 planted violations
+mutations: ## each checker of a safety property against its oracle, over 100,000 histories; 15,000 planted violations
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
 	$(GO) test ./checkers/internal/planting -violations 10000 -seed $(or $(SEED),1) -v -timeout 60m

@@ -34,7 +34,7 @@ var planters = map[string]map[string]planter{
 	"stored":        {"lost vote": lostVotes, "lost term": lowerStoredTerm},
 	"monotonic":     {"lost term": lowerTerm},
 	"state":         {"phantom": otherHash},
-	"log":           {"panic": loggedPanic},
+	"log":           {"panic": loggedPanic, "runtime error": runtimeError, "unrelated panic": unrelatedPanic},
 }
 
 // phantom is a value that no workload writes.
@@ -248,8 +248,12 @@ func lostKey(r *rand.Rand, s *site) *violation {
 		text := with(op.Return, answer.KVs[key:key+1]).Value
 		answer.KVs, answer.Count = slices.Delete(answer.KVs, key, key+1), answer.Count-1
 		return slices.ContainsFunc(s.ops, func(later history.Op) bool {
-			return done(later, "range") && later.Return.Stamp.Revision > op.Return.Stamp.Revision &&
-				bytes.Contains(later.Return.Value, text[1:len(text)-1]) && decode[mvcc.Op](later.Call.Value).Range.Revision <= 0
+			if !done(later, "range") || later.Return.Stamp.Revision <= op.Return.Stamp.Revision ||
+				!bytes.Contains(later.Return.Value, text[1:len(text)-1]) {
+				return false
+			}
+			q := decode[mvcc.Op](later.Call.Value).Range // nil for a transaction that only reads
+			return q != nil && q.Revision <= 0
 		})
 	})
 }
@@ -300,13 +304,16 @@ func inWatch(r *rand.Rand, s *site, change func(b *mvcc.Batch, event int) bool) 
 	}
 	i := 1 + r.IntN(len(answer.Watched.Batches)-2)
 	b := &answer.Watched.Batches[i]
+	at := op.Call.At + b.After
 	if len(b.Events) == 0 || !change(b, r.IntN(len(b.Events))) {
 		return nil
 	}
 	if len(b.Events) == 0 {
 		answer.Watched.Batches = slices.Delete(answer.Watched.Batches, i, i+1)
 	}
-	return replacing(with(op.Return, answer))
+	v := replacing(with(op.Return, answer))
+	v.at = at
+	return v
 }
 
 func phantomEvent(r *rand.Rand, s *site) *violation {

@@ -73,6 +73,7 @@ func secondVote(r *rand.Rand, s *site) *violation {
 func lostVotes(r *rand.Rand, s *site) *violation {
 	claim := pick(r, s.notes.Claims)
 	v, read := &violation{exempt: []*excuse.Rule{excuse.ErasedVoter}, to: history.Never}, map[string]bool{claim.Node: true}
+	v.at = claim.At
 	removed := false
 	for _, reading := range s.notes.Stored {
 		states := slices.Clone(reading.What.States)
@@ -145,5 +146,6 @@ func otherHash(r *rand.Rand, s *site) *violation {
 // loggedPanic also uses the messages of etcd's tolerated panics.
 func loggedPanic(r *rand.Rand, s *site) *violation {
 	what := pick(r, []string{"panic", "panic (received snapshot is gone)", "failed assertion (database ahead of snapshot)"})
-	return adding(observed(s.moment(r), s.other(r), history.FAlarm, history.Alarm{What: what, Line: "panic: planted"}))
+	node, at := s.spot(r)
+	return adding(observed(at, node, history.FAlarm, history.Alarm{What: what, Line: "panic: planted"}))
 }

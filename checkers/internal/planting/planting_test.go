@@ -40,16 +40,23 @@ type site struct {
 	events        []history.Event // without the calls of other workloads
 	ops           []history.Op    // with indices into events
 	excused       map[string]int
+	focus         []period // to which violations are confined; nil for the whole run
 }
 
 // A violation is a change of a site that certainly breaks the checker's property, unless an excuse applies.
 type violation struct {
 	// replaced events take the place of those with the same index.
 	replaced, added []history.Event
+	// at is when the violation happens, if that is not the time of its first event.
+	at time.Duration
 	// exempt are the rules that exempt a whole period from the check, if they cover the node (or any) between from and to.
 	exempt   []*excuse.Rule
 	node     string
 	from, to time.Duration
+}
+
+func (v *violation) time() time.Duration {
+	return cmp.Or(v.at, slices.Concat(v.replaced, v.added)[0].At)
 }
 
 // A planter tries one random place, and returns nil if that does not lend itself to its kind of violation.
@@ -147,8 +154,9 @@ func (s *site) outcome(t *testing.T, v *violation) string {
 
 func pick[T any](r *rand.Rand, all []T) T { return all[r.IntN(len(all))] }
 
-func TestPlantedViolations(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.zst")
+// sitesIn returns the sites of the recorded runs in a directory, by checker.
+func sitesIn(t *testing.T, dir string) map[string][]*site {
+	files, err := filepath.Glob(filepath.Join(dir, "*.zst"))
 	require.NoError(t, err)
 	sites := map[string][]*site{}
 	for _, file := range files {
@@ -156,6 +164,11 @@ func TestPlantedViolations(t *testing.T) {
 			sites[s.checker] = append(sites[s.checker], s)
 		}
 	}
+	return sites
+}
+
+func TestPlantedViolations(t *testing.T) {
+	sites, eventful := sitesIn(t, "testdata"), sitesIn(t, "testdata/situations")
 	t.Run("removed evidence", func(t *testing.T) {
 		r := rand.New(rand.NewPCG(*seed, 0))
 		for _, checker := range slices.Sorted(maps.Keys(needs)) {
@@ -165,38 +178,81 @@ func TestPlantedViolations(t *testing.T) {
 			}
 		}
 	})
-	for _, checker := range slices.Sorted(maps.Keys(planters)) {
-		t.Run(checker, func(t *testing.T) {
-			require.NotEmpty(t, sites[checker], "no recorded run has this checker")
-			r := rand.New(rand.NewPCG(*seed, 0))
-			kinds, n := slices.Sorted(maps.Keys(planters[checker])), (*violations-1)/len(planters)+1
-			invalid, others := 0, map[string]int{}
-			for i := range n {
-				kind := kinds[i%len(kinds)]
-				s, v := place(t, r, sites[checker], planters[checker][kind])
-				outcome := s.outcome(t, v)
-				assert.NotEqual(t, "valid", outcome, "%s in %s, at %v", kind, s.file, slices.Concat(v.replaced, v.added)[0].At)
-				if outcome == "invalid" {
-					invalid++
-				} else {
-					others[fmt.Sprintf("%s in %s: %s", kind, s.file, outcome)]++
+	n := (*violations-1)/len(planters) + 1
+	t.Run("anywhere", func(t *testing.T) {
+		for _, checker := range slices.Sorted(maps.Keys(planters)) {
+			t.Run(checker, func(t *testing.T) {
+				found := plant(t, sites[checker], planters[checker], n)
+				if n >= 400 { // smaller samples vary too much
+					assert.GreaterOrEqual(t, 100*found, cmp.Or(belowGoal[checker], goal)*n, "narrow the excuses")
 				}
+			})
+		}
+	})
+	for _, c := range situations {
+		t.Run("after "+c.name, func(t *testing.T) {
+			n := (2*n + 4) / 5
+			planted, invalid := 0, 0
+			for checker := range strings.FieldsSeq(c.checkers) {
+				t.Run(checker, func(t *testing.T) {
+					narrowed := c.narrow(slices.Concat(sites[checker], eventful[checker]))
+					found := plant(t, narrowed, excusable(narrowed, planters[checker]), n)
+					planted += n
+					invalid += found
+					if n >= 200 {
+						assert.GreaterOrEqual(t, 100*found, cmp.Or(c.belowGoal[checker], goal)*n, "narrow the excuses")
+					}
+				})
 			}
-			t.Logf("%-14s %d of %d invalid (%.1f %%); others: %v", checker, invalid, n, 100*float64(invalid)/float64(n), others)
-			if n >= 400 { // smaller samples vary too much
-				assert.GreaterOrEqual(t, 100*invalid, cmp.Or(belowGoal[checker], goal)*n, "narrow the excuses")
-			}
+			t.Logf("%s: %d of %d invalid", t.Name(), invalid, planted)
 		})
 	}
 }
 
-func place(t *testing.T, r *rand.Rand, sites []*site, plant planter) (*site, *violation) {
-	for range 100_000 {
+// plant plants n violations, one at a time, and returns how many were called invalid. One that is tolerated as a known
+// bug, or that makes the verdict unknown, is not among them.
+func plant(t *testing.T, sites []*site, planters map[string]planter, n int) (invalid int) {
+	require.NotEmpty(t, sites, "no recorded run has this checker and these events")
+	require.NotEmpty(t, planters, "no recorded run has a place for any violation")
+	r := rand.New(rand.NewPCG(*seed, 0))
+	kinds, others := slices.Sorted(maps.Keys(planters)), map[string]int{}
+	for i := range n {
+		kind := kinds[i%len(kinds)]
+		s, v := place(r, sites, planters[kind], 1_000_000)
+		require.NotNil(t, v, "no recorded run has a place for this violation: %s", kind)
+		outcome := s.outcome(t, v)
+		assert.NotEqual(t, "valid", outcome, "%s in %s, at %v", kind, s.file, v.time())
+		if outcome == "invalid" {
+			invalid++
+		} else {
+			others[fmt.Sprintf("%s in %s: %s", kind, s.file, outcome)]++
+		}
+	}
+	t.Logf("%s: %d of %d invalid (%.1f %%); others: %v", t.Name(), invalid, n, 100*float64(invalid)/float64(n), others)
+	return invalid
+}
+
+// excusable returns the planters that have a place in some sites. It leaves out phantoms: no excuse allows one, so they
+// would only raise the share.
+func excusable(sites []*site, all map[string]planter) map[string]planter {
+	all = maps.Clone(all)
+	maps.DeleteFunc(all, func(kind string, plant planter) bool {
+		if kind == "phantom" || len(sites) == 0 {
+			return true
+		}
+		_, v := place(rand.New(rand.NewPCG(0, 0)), sites, plant, 20_000)
+		return v == nil
+	})
+	return all
+}
+
+// place returns the first violation that a planter finds in some tries, or nil.
+func place(r *rand.Rand, sites []*site, plant planter, tries int) (*site, *violation) {
+	for range tries {
 		s := pick(r, sites)
-		if v := plant(r, s); v != nil {
+		if v := plant(r, s); v != nil && s.inFocus(v) {
 			return s, v
 		}
 	}
-	t.Fatal("no recorded run has a place for this violation")
 	return nil, nil
 }
