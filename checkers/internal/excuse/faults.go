@@ -12,8 +12,8 @@ import (
 // catchUp is the time after a fault by which a node has certainly caught up.
 const catchUp = 5 * time.Second
 
-// during returns a window for each fault and each node that a function selects, from the injection until the end of the heal.
-// A fault that reported that it did nothing is no evidence.
+// during returns a window for each fault and each node that a function selects, from the injection until the end of
+// the heal. A fault that reported that it did nothing is no evidence.
 func (l *Ledger) during(selects func(history.Impact) []string) (all []Window) {
 	for _, f := range l.notes.Faults {
 		if f.Nothing {
