@@ -14,8 +14,11 @@ func Libraries(program string) (map[string]string, error) {
 	}
 	releases := map[string]string{}
 	for _, m := range info.Deps {
-		if used := cmp.Or(m.Replace, m); used.Path == m.Path {
+		switch used := cmp.Or(m.Replace, m); used.Path {
+		case m.Path:
 			releases[m.Path] = used.Version
+		case "./" + copyDir(m.Path): // the copy to which a build has added failpoints
+			releases[m.Path] = m.Version
 		}
 	}
 	return releases, nil

@@ -109,7 +109,7 @@ var (
 	// rustHeader captures the file of a panic. Before Rust 1.73, the message came first, in quotes.
 	rustHeader = regexp.MustCompile(`^thread '.* panicked at (?:'(.*)', )?(\S+?):\d+:\d+:?$`)
 	rustFrame  = regexp.MustCompile(`^\s*\d+: +(?:0x[0-9a-f]+ - )?(.+)$`)
-	rustHelper = regexp.MustCompile(`^<?&?(std|core|alloc|log|tracing\w*|backtrace|_*rust\w*)(\[\w+\])?(::|$)|` +
+	rustHelper = regexp.MustCompile(`^<*&?(std|core|alloc|log|tracing\w*|backtrace|_*rust\w*)(\[\w+\])?(::|$)|` +
 		`^<\S+ as (std|core|alloc)::[^>]*(Fn|SliceIndex|Display)|^<unknown>`)
 	rustNoise = regexp.MustCompile(`::h[0-9a-f]{16}$|\[[0-9a-f]+\]|::\{\{?closure[^}]*\}\}?`)
 )

@@ -43,7 +43,7 @@ called ` + "`Option::unwrap()` on a `None` value" + `
 stack backtrace:
    0: __rustc::rust_begin_unwind
              at /rustc/5980/library/std/src/panicking.rs:689:5
-   1: core::panicking::panic_fmt
+   1: <<std::sys::backtrace::Lock>::print::Frames as core::fmt::Debug>::fmt
    2: <usize as core::slice::index::SliceIndex<[T]>>::index
    3:     0x55d0c4a1b2c3 - db::log::Log::get::h0123456789abcdef
    4: db::serve::{{closure}}
