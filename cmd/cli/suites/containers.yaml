@@ -11,19 +11,17 @@ runs:
     nemesis: partition,kill
     flags: {profile: fixed, nodes: 3, time-limit: 25s}
 
-  # The test can fail: each of these answers reads from a node's own state. A run ends at its first violation.
+  # The test can fail: each of these controls has a violation only because of its partition, and ends there.
+  # A leader that needs one follower keeps committing in a minority.
   - target: raft
     workload: register
-    nemesis: partition
-    flags: {bug: stale-read, profile: fixed, nodes: 3, fail-fast: true, time-limit: 2m}
-    expect: invalid:linear
-  - target: etcd
-    workload: register
-    nemesis: partition
-    flags: {serializable: true, profile: fixed, nodes: 3, fail-fast: true, time-limit: 2m}
-    expect: invalid:linear
-  - target: consul
-    workload: register
-    nemesis: partition
-    flags: {consistency: stale, profile: fixed, nodes: 3, fail-fast: true, time-limit: 2m}
-    expect: invalid:linear
+    nemesis: partition:halves@leader
+    flags: {bug: commit-by-two, profile: fixed, nodes: 5, fail-fast: true, time-limit: 2m}
+    expect: invalid:linear,state
+  # A client that is cut off still writes after its lock has expired, and no fencing token stops it. It must hold the
+  # lock for that long, so it has many writes.
+  - target: [etcd, consul]
+    workload: lock
+    nemesis: partition:isolate@holder=8s/1s
+    flags: {fencing: false, writes: 4000, profile: fixed, nodes: 3, fail-fast: true, time-limit: 3m}
+    expect: invalid:mutex
