@@ -10,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	_ "github.com/sunder-dev/sunder/checkers/precondition" // it adds rules to package excuse
 	"github.com/sunder-dev/sunder/harness/history"
 )
 

@@ -1,5 +1,8 @@
 // Package precondition names the evidence that a known bug can require; see [history.KnownBug].When.
 // docs/reference/excuses.md says what each one needs of a history.
+//
+// To add one, declare it with a function that returns the nodes and the periods in which it holds, as snapshots.go
+// does. Any checker's finding can then require it, in a target's list of bugs or in an accept file.
 package precondition
 
 import (
@@ -19,12 +22,7 @@ var (
 	ReusedLeaseID       = excuse.ReusedLeaseID.Precondition()
 	RacingHeartbeat     = excuse.RacingHeartbeat.Precondition()
 	RacingCandidacy     = excuse.RacingCandidacy.Precondition()
-
-	RestartedLeader  = excuse.RestartedLeader.Precondition()
-	SecondSnapshot   = excuse.SecondSnapshot.Precondition()
-	OlderSnapshot    = excuse.OlderSnapshot.Precondition()
-	OutdatedSnapshot = excuse.OutdatedSnapshot.Precondition()
-	RemovedMember    = excuse.RemovedMember.Precondition()
+	OutdatedSnapshot    = excuse.OutdatedSnapshot.Precondition()
 )
 
 // All returns every precondition.

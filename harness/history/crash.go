@@ -34,8 +34,8 @@ func (r *noteReader) backtrace(rec *record, node string) error {
 	return nil
 }
 
-// inferBacktrace gives a node's last alarm the stack in the lines of an exit, if they have the top of it. Earlier releases
-// recorded no stacks.
+// inferBacktrace gives a node's last alarm the stack in the lines of an exit, if they have the top of it. Earlier
+// releases recorded no stacks.
 func (r *noteReader) inferBacktrace(node string, e Exit) {
 	alarm, ok := r.lastAlarm(node)
 	if _, recorded := r.Backtraces[alarm.Index]; !ok || recorded {

@@ -25,12 +25,12 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 	},
 	{
 		Ref: "consul/retried-expiry", About: "a leader retries a failed expiry although the session was renewed",
-		LastSeen: lastSeen, Narrow: true, When: precondition.RetriedExpiry, AtMost: "10+10%",
+		LastSeen: lastSeen, Narrow: true, When: precondition.RetriedExpiry, AtMost: "10+5%",
 		Signatures: []string{"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry"},
 	},
 	{
 		Ref: "consul/deposed-renewal", About: "a deposed leader renews a session, and its successor does not learn of that",
-		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRenewal, AtMost: "5+2%",
+		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRenewal, AtMost: "10+5%",
 		Signatures: []string{"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover"},
 	},
 	{
@@ -40,7 +40,7 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 	},
 	{
 		Ref: "consul/late-renewal", About: "a session is renewed although its end has been proposed",
-		LastSeen: lastSeen, Narrow: true, When: precondition.LateRenewal, AtMost: "10+10%",
+		LastSeen: lastSeen, Narrow: true, When: precondition.LateRenewal, AtMost: "10+8%",
 		Signatures: []string{
 			"lease/broken-lease/early-expiry-after-late-renewal", "lease/broken-lease/two-leases-after-late-renewal",
 		},

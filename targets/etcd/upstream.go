@@ -110,7 +110,8 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#22376", About: "a compaction can delete a key that one transaction deleted and put", Since: "v3.5.16",
-		LastSeen: lastSeen, Trigger: "key-modified-twice", Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
+		LastSeen: lastSeen, Trigger: "key-modified-twice",
+		Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
 	},
 	{
 		Ref: "etcd#22209", About: "keys-only ranges omit leases", Since: "v3.7.0", LastSeen: lastSeen, Narrow: true,
@@ -174,7 +175,7 @@ var upstreamBugs = []target.UpstreamBug{
 	{
 		ID: "etcd#20615", Ref: "what remains of etcd#20615",
 		About:    "despite the fix, a keep-alive can succeed although its lease expires meanwhile",
-		LastSeen: lastSeen, Narrow: true, When: precondition.ExpiryDuringRenewal, AtMost: "5+5%",
+		LastSeen: lastSeen, Narrow: true, When: precondition.ExpiryDuringRenewal, AtMost: "5+3%",
 		Signatures: []string{
 			"lease/broken-lease/early-expiry-during-renewal", "lease/broken-lease/two-leases-during-renewal",
 			"kv/wrong-answer/early-expiry-during-renewal",
@@ -186,11 +187,11 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a deposed leader can end a lease early",
-		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRevoke, AtMost: "20+20%", Signatures: earlyExpiry,
+		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRevoke, AtMost: "10+20%", Signatures: earlyExpiry,
 	},
 	{
 		ID: "etcd/late-promotion", Ref: remainsOf15247, About: "a follower that has just led can end leases",
-		LastSeen: lastSeen, Narrow: true, When: precondition.LatePromotion, AtMost: "20+50%", Signatures: earlyExpiry,
+		LastSeen: lastSeen, Narrow: true, When: precondition.LatePromotion, AtMost: "10+40%", Signatures: earlyExpiry,
 	},
 	{
 		ID: "etcd/deposed-renewal", Ref: remainsOf15247,

@@ -95,7 +95,7 @@ func (l *Ledger) injectedErrors(erring func(history.Impact) []string, says func(
 func (l *Ledger) metSingleError(node string, at time.Duration, says func(*regexp.Regexp) bool) bool {
 	erring := func(t history.Impact) []string { return t.Erring }
 	return slices.ContainsFunc(l.injectedErrors(erring, says), func(w Window) bool {
-		w.To = l.ended(w.Node, w.From)
+		w.To = l.Ended(w.Node, w.From)
 		if !slices.ContainsFunc(l.exits(), func(e Window) bool { return e.Node == w.Node && e.From == w.To }) {
 			w.To = after(w.To, margin) // the log of a killed process is read with some delay
 		}
@@ -115,7 +115,7 @@ func (l *Ledger) metFailedDisk(c crash.Crash) bool {
 // inheritedIDs returns the periods in which the replacement of a member has no ID other than its predecessor's.
 func inheritedIDs(l *Ledger) (all []Window) {
 	for _, w := range l.during(erased) {
-		removed, ok := l.removed(w)
+		removed, ok := l.Removed(w)
 		if !ok {
 			continue
 		}

@@ -69,7 +69,8 @@ func (l *Ledger) exits() (all []Window) {
 	return all
 }
 
-func restarts(l *Ledger) []Window {
+// Restarts returns the periods in which a process of a node ends, and another begins.
+func Restarts(l *Ledger) []Window {
 	all := append(l.during(func(t history.Impact) []string { return slices.Concat(t.Killed, t.Erased) }), l.exits()...)
 	for _, f := range l.notes.Faults {
 		if f.Nothing {
@@ -85,9 +86,9 @@ func restarts(l *Ledger) []Window {
 	return all
 }
 
-// ended returns the earliest time by which the process that a node ran at a given time had certainly ended, or
+// Ended returns the earliest time by which the process that a node ran at a given time had certainly ended, or
 // [history.Never].
-func (l *Ledger) ended(node string, ran time.Duration) time.Duration {
+func (l *Ledger) Ended(node string, ran time.Duration) time.Duration {
 	at := history.Never
 	for _, f := range l.notes.Faults {
 		switch t := f.Took; {
@@ -106,8 +107,8 @@ func (l *Ledger) ended(node string, ran time.Duration) time.Duration {
 	return at
 }
 
-// untilSuccess extends each window until the first successful call that began after it, at its node, and that matches.
-func (l *Ledger) untilSuccess(all []Window, matches func(history.Call) bool) []Window {
+// UntilSuccess extends each window until the first successful call that began after it, at its node, and that matches.
+func (l *Ledger) UntilSuccess(all []Window, matches func(history.Call) bool) []Window {
 	byEnd := make([]*Window, len(all))
 	for i := range all {
 		byEnd[i] = &all[i]
@@ -138,7 +139,7 @@ func (l *Ledger) untilSuccess(all []Window, matches func(history.Call) bool) []W
 
 // untilServed extends each window until its node has answered a call that began after it.
 func (l *Ledger) untilServed(all []Window) []Window {
-	return l.untilSuccess(all, func(history.Call) bool { return true })
+	return l.UntilSuccess(all, func(history.Call) bool { return true })
 }
 
 // firstContact is the time from when a node knows its leader until it has accepted a message of that leader.
@@ -146,7 +147,7 @@ const firstContact = time.Second
 
 func rejoins(l *Ledger) []Window {
 	// The history does not show when a node that exited was started again, but it shows when the node answered.
-	all := append(restarts(l), l.untilServed(l.exits())...)
+	all := append(Restarts(l), l.untilServed(l.exits())...)
 	for i, w := range all {
 		all[i].To = after(w.To, catchUp)
 		for _, s := range l.statusesSince(w.To) {
@@ -185,8 +186,8 @@ func erasedVoters(l *Ledger) []Window {
 	return forGood(l.during(erased), "erased a disk")
 }
 
-// removed returns the time within a window at which its node was recorded as no member.
-func (l *Ledger) removed(w Window) (at time.Duration, ok bool) {
+// Removed returns the time within a window at which its node was recorded as no member.
+func (l *Ledger) Removed(w Window) (at time.Duration, ok bool) {
 	for _, m := range l.notes.Memberships {
 		if w.overlaps(m.At, m.At) && !slices.Contains(m.What.Nodes, w.Node) {
 			return m.At, true
@@ -197,7 +198,7 @@ func (l *Ledger) removed(w Window) (at time.Duration, ok bool) {
 
 // replaced reports whether a fault that erased a disk made its node a new member, whose empty disk is intact.
 func (l *Ledger) replaced(w Window) bool {
-	_, removed := l.removed(w)
+	_, removed := l.Removed(w)
 	return removed
 }
 
@@ -212,7 +213,7 @@ func damagedData(l *Ledger) []Window {
 	// What errors have done shows at the next start.
 	passing := l.during(func(t history.Impact) []string { return notFull(t, failedDisk(t)) })
 	for _, w := range l.during(func(t history.Impact) []string { return notFull(t, t.Erring) }) {
-		w.To = l.ended(w.Node, w.From)
+		w.To = l.Ended(w.Node, w.From)
 		passing = append(passing, w)
 	}
 

@@ -25,6 +25,6 @@ func TestARemovalCoversOnlyItsOwnFault(t *testing.T) {
 		"it is under way":    {history.Fault{Took: took, Began: 5 * s, Healed: history.Never}, true},
 	} {
 		l := ForNotes(&history.Notes{Faults: []history.Fault{c.first, later}, Memberships: removed})
-		require.Equal(t, c.covered, l.Covers(RemovedMember, "n1", 30*s, 30*s), name)
+		require.Equal(t, c.covered, l.Covers(declared("removed-member"), "n1", 30*s, 30*s), name)
 	}
 }

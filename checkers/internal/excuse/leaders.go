@@ -64,7 +64,7 @@ func (l *Ledger) leaders() []reign {
 		}
 		l.reigns = append(l.reigns, reign{
 			node: claim.Node, term: claim.What.Term, won: claim.At, replaced: history.Never, deposed: history.Never,
-			ended: l.ended(claim.Node, claim.At),
+			ended: l.Ended(claim.Node, claim.At),
 		})
 	}
 	return l.reigns
@@ -138,7 +138,7 @@ func newLeaders(l *Ledger) (all []Window) {
 	for _, r := range l.leaders() {
 		all = append(all, Window{From: r.won, To: r.won})
 	}
-	return l.untilSuccess(all, func(c history.Call) bool { return c.F() == "grant" })
+	return l.UntilSuccess(all, func(c history.Call) bool { return c.F() == "grant" })
 }
 
 func elections(l *Ledger) (all []Window) {

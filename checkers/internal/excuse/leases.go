@@ -211,7 +211,7 @@ func (l *Ledger) isolated(node string, from, to time.Duration) bool {
 // of clients' writes, so that is soon after the node has acknowledged a later one.
 func (l *Ledger) drained(node string, proposed time.Duration) time.Duration {
 	writes := func(c history.Call) bool { return c.F() == "grant" || c.F() == "revoke" }
-	return after(l.untilSuccess([]Window{{Node: node, To: proposed}}, writes)[0].To, margin)
+	return after(l.UntilSuccess([]Window{{Node: node, To: proposed}}, writes)[0].To, margin)
 }
 
 // due returns the earliest time at which a leader's own timer for a lease can have run out.

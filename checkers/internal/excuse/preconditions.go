@@ -8,7 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// These are the preconditions of known bugs.
+// These are the preconditions of known bugs that a checker decides. Package precondition declares the others.
 var (
 	DeposedRevoke = rule(Rule{
 		Name: "deposed-revoke", Effect: Attributed,
@@ -101,33 +101,6 @@ var (
 		Variant:  "of-reused-id",
 		Clause:   "an earlier lease with this ID was due to expire then",
 	})
-	RestartedLeader = rule(Rule{
-		Name: "restarted-leader", Effect: Attributed, windows: restartedLeaders,
-		Checkers: []string{"log"},
-		Event:    "a node restarts, and wins an election",
-		Anomaly:  "a panic (variant database-ahead-of-snapshot)",
-		Node:     "that node",
-		Period:   "until it acknowledges a write",
-		Why:      "etcd's database may be ahead of the commit index in its log.",
-	})
-	SecondSnapshot = rule(Rule{
-		Name: "second-snapshot", Effect: Attributed, windows: secondSnapshots,
-		Checkers: []string{"log"},
-		Event:    "one process receives a second snapshot, and has not shown that it applied the first",
-		Anomaly:  "a panic (variant received-snapshot-is-gone)",
-		Node:     "that node",
-		Period:   "until it saves a later snapshot, acknowledges a write or ends",
-		Why:      "etcd deletes the first snapshot, which it may not have applied.",
-	})
-	OlderSnapshot = rule(Rule{
-		Name: "older-snapshot", Effect: Attributed, windows: olderSnapshots,
-		Checkers: []string{"recovery"},
-		Event:    "a node saves a snapshot that is older than one that it has received",
-		Anomaly:  "it cannot read its WAL at a start (variant older-snapshot-saved-last)",
-		Node:     "that node",
-		Period:   "until its next snapshot",
-		Why:      "etcd 3.7 starts from the last snapshot in its WAL, and not from the newest.",
-	})
 	OutdatedSnapshot = rule(Rule{
 		Name: "outdated-snapshot", Effect: Attributed, windows: outdatedSnapshots,
 		Checkers: []string{"state"},
@@ -138,15 +111,6 @@ var (
 		Why:      "hashicorp/raft takes the snapshot's members, and does not read the later ones in its log again.",
 		Variant:  "after-outdated-snapshot",
 		Clause:   "a node had installed a snapshot that was behind its log",
-	})
-	RemovedMember = rule(Rule{
-		Name: "removed-member", Effect: Attributed, windows: removals,
-		Checkers: []string{"log"},
-		Event:    "a fault removes a member",
-		Anomaly:  "a panic (variant own-id-is-unknown)",
-		Node:     "that node",
-		Period:   "until its removal is recorded",
-		Why:      "The member has applied its own removal, and was about to exit.",
 	})
 	RacingHeartbeat = rule(Rule{
 		Name: "racing-heartbeat", Effect: Attributed,
@@ -170,56 +134,18 @@ var (
 	})
 )
 
-func restartedLeaders(l *Ledger) (all []Window) {
-	for _, w := range l.untilSuccess(restarts(l), commits) {
-		if i := slices.IndexFunc(l.notes.Claims, func(c history.Said[history.Claim]) bool {
-			return c.Node == w.Node && w.overlaps(c.At, c.At)
-		}); i >= 0 {
-			all = append(all, Window{Node: w.Node, From: l.notes.Claims[i].At, To: w.To})
-		}
-	}
-	return all
+// DeclarePrecondition adds a rule that holds for a finding if one of some windows has its node and its time.
+func DeclarePrecondition(windows func(*Ledger) []Window, r Rule) history.Precondition {
+	r.Effect = Attributed
+	r.windows = windows
+	return rule(r).Precondition()
 }
 
-// secondSnapshots returns the periods in which a process has received a snapshot, and may not have applied the one
-// before it.
-func secondSnapshots(l *Ledger) (all []Window) {
-	previous := map[string]history.Said[history.Told]{} // by node
-	for _, t := range l.notes.Told {
-		if t.What.What != history.ToldInstalledSnapshot {
-			continue
-		}
-		first, ok := previous[t.Node]
-		index := first.What.SnapshotIndex                // 0 if the history does not have it
-		if index != 0 && index == t.What.SnapshotIndex { // etcd logs each snapshot twice
-			continue
-		}
-		previous[t.Node] = t
-		if !ok {
-			continue
-		}
+// Notes returns the notes of the run, for the windows of a precondition.
+func (l *Ledger) Notes() *history.Notes { return l.notes }
 
-		if until := min(appliedBy(l, first), l.ended(t.Node, first.At)); t.At < until {
-			all = append(all, Window{Node: t.Node, From: t.At, To: after(until, margin)})
-		}
-	}
-	return all
-}
-
-// appliedBy returns a time by which a node had applied a snapshot that it had received, or [history.Never].
-func appliedBy(l *Ledger, received history.Said[history.Told]) time.Duration {
-	at := l.untilSuccess([]Window{{Node: received.Node, To: received.At}}, commits)[0].To
-	for _, t := range l.notes.Told {
-		saved := t.Node == received.Node && t.What.What == history.ToldSavedSnapshot
-		if index := received.What.SnapshotIndex; saved && index != 0 && t.What.SnapshotIndex > index {
-			return min(at, t.At)
-		}
-	}
-	return at
-}
-
-// commits reports whether a node answers a call only once it has applied the call's own entry.
-func commits(c history.Call) bool { return c.F() == "write" || c.F() == "put" }
+// ReadBy returns the time by which the history has a line that a node logged at some time.
+func ReadBy(logged time.Duration) time.Duration { return after(logged, margin) }
 
 // Precondition returns the name by which a known bug requires the rule.
 func (r *Rule) Precondition() history.Precondition { return history.Precondition(r.Name) }
@@ -279,31 +205,6 @@ func (l *Ledger) CandidacyRaced(node string, high, low history.Message, led time
 	return followed && !slices.ContainsFunc(l.notes.Messages, keptTerm)
 }
 
-// olderSnapshots returns the periods in which the last snapshot that a node has stored is not its newest.
-func olderSnapshots(l *Ledger) (all []Window) {
-	received := map[string]history.Said[history.Told]{} // by node: the last installed snapshot
-	open := map[string]int{}                            // by node: an index of all
-	for _, t := range l.notes.Told {
-		saved := t.What.What == history.ToldSavedSnapshot
-		if !saved && t.What.What != history.ToldInstalledSnapshot {
-			continue
-		}
-		if i, ok := open[t.Node]; ok {
-			all[i].To = t.At
-			delete(open, t.Node)
-		}
-		newer := received[t.Node]
-		switch {
-		case !saved:
-			received[t.Node] = t
-		case t.What.SnapshotIndex < newer.What.SnapshotIndex && t.At <= after(l.ended(t.Node, newer.At), margin):
-			open[t.Node] = len(all)
-			all = append(all, Window{Node: t.Node, From: t.At, To: history.Never})
-		}
-	}
-	return all
-}
-
 // outdatedSnapshots returns the periods in which the last snapshot that a process has installed was behind its own log.
 func outdatedSnapshots(l *Ledger) (all []Window) {
 	open := map[string]int{} // by node: an index of all
@@ -320,7 +221,7 @@ func outdatedSnapshots(l *Ledger) (all []Window) {
 		if !ok || l.reachedBy(t.Node, m.Sent) <= m.Index {
 			continue
 		}
-		if ended := l.ended(t.Node, m.Sent); t.At <= ended {
+		if ended := l.Ended(t.Node, m.Sent); t.At <= ended {
 			open[t.Node] = len(all)
 			all = append(all, Window{Node: t.Node, From: m.Sent, To: ended})
 		}
@@ -343,7 +244,7 @@ func (l *Ledger) lastSnapshotTo(node string, at time.Duration) (history.Message,
 func (l *Ledger) reachedBy(node string, at time.Duration) (index uint64) {
 	for _, m := range slices.Backward(l.notes.Messages) {
 		if m.Node == node && m.What.Type == history.MessageAck && m.What.Index > 0 && m.What.Sent <= at {
-			if l.ended(node, m.What.Sent) >= at {
+			if l.Ended(node, m.What.Sent) >= at {
 				index = m.What.Index
 			}
 			break
@@ -351,30 +252,11 @@ func (l *Ledger) reachedBy(node string, at time.Duration) (index uint64) {
 	}
 	for _, s := range slices.Backward(l.notes.Statuses) {
 		if s.Node == node && s.At <= at {
-			if l.ended(node, s.At) >= at {
+			if l.Ended(node, s.At) >= at {
 				index = max(index, s.What.Commit)
 			}
 			break
 		}
 	}
 	return index
-}
-
-func removals(l *Ledger) (all []Window) {
-	for _, f := range l.notes.Faults {
-		for _, node := range f.Took.Erased {
-			w := Window{Node: node, From: f.Began, To: f.Healed}
-			switch at, ok := l.removed(w); {
-			case ok:
-				w.To = after(at, margin) // a log is read with some delay
-			case f.Confirmed || f.Nothing:
-				continue
-			default:
-				// The member may apply its removal long before the harness learns of it, and a live checker looks meanwhile.
-				w.To = after(w.To, margin)
-			}
-			all = append(all, w)
-		}
-	}
-	return all
 }

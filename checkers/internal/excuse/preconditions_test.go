@@ -1,10 +1,16 @@
 package excuse
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
+
+// declared returns a rule of package precondition.
+func declared(name string) *Rule {
+	return Table[slices.IndexFunc(Table, func(r *Rule) bool { return r.Name == name })]
+}
 
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
@@ -83,18 +89,18 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			decides(PredecessorDue(3*s, 10*s, 11*s), PredecessorDue(3*s-1, 10*s, 11*s)),
 			decides(PredecessorDue(11*s, 10*s, 11*s), PredecessorDue(11*s+1, 10*s, 11*s)),
 		},
-		RestartedLeader: {
+		declared("restarted-leader"): {
 			begins(13*s, kill, won("n1", 2, 13*s)), ends(20*s, kill, won("n1", 2, 13*s), succeeded(t, "put")),
 			needs(exited(s), nothing, won("n1", 2, 5*s)),
 		},
-		SecondSnapshot: {
+		declared("second-snapshot"): {
 			begins(2*s, snapshot(s), snapshot(2*s)), needs(nothing, exited(2*s), snapshot(s), snapshot(3*s)),
 			begins(3*s, installed(9, s), installed(9, 2*s), installed(12, 3*s)),
 			needs(saved(9, 2*s), saved(10, 2*s), installed(9, s), installed(12, 3*s)),
 			ends(4*s+margin, installed(9, s), installed(12, 3*s), saved(10, 4*s)),
 			ends(20*s+margin, installed(9, s), installed(12, 3*s), succeeded(t, "put")),
 		},
-		OlderSnapshot: {
+		declared("older-snapshot"): {
 			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
 			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
 		},
@@ -106,7 +112,7 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			needs(committed(9, s), committed(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(snapshot(3*s), snapshot(s), acked(9, s), sentSnapshot(8, 2*s)),
 			needs(nothing, exited(2*s), acked(9, s), committed(9, s), sentSnapshot(8, 5*s), snapshot(6*s)),
 		},
-		RemovedMember: {
+		declared("removed-member"): {
 			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),
 			needs(func(l *Ledger) { l.notes.Faults[0].Confirmed = false }, nothing, erase),
 		},

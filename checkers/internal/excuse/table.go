@@ -11,7 +11,7 @@ func rule(r Rule) *Rule {
 // Restarts and disks.
 var (
 	Restart = rule(Rule{
-		Name: "restart", windows: restarts,
+		Name: "restart", windows: Restarts,
 		Checkers: []string{"session", "sequential", "eventual", "wakeup"},
 		Event:    "a kill, an exit or a change of version",
 		Anomaly:  "a node is behind what it answered before",

@@ -1,0 +1,92 @@
+package precondition
+
+import (
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// SecondSnapshot requires that the node has received a snapshot while it may still be applying another.
+var SecondSnapshot = excuse.DeclarePrecondition(secondSnapshots, excuse.Rule{
+	Name:     "second-snapshot",
+	Checkers: []string{"log"},
+	Event:    "one process receives a second snapshot, and has not shown that it applied the first",
+	Anomaly:  "a panic (variant received-snapshot-is-gone)",
+	Node:     "that node",
+	Period:   "until it saves a later snapshot, acknowledges a write or ends",
+	Why:      "etcd deletes the first snapshot, which it may not have applied.",
+})
+
+// secondSnapshots returns the periods in which a process has received a snapshot, and may not have applied the one
+// before it.
+func secondSnapshots(l *excuse.Ledger) (all []excuse.Window) {
+	previous := map[string]history.Said[history.Told]{} // by node
+	for _, t := range l.Notes().Told {
+		if t.What.What != history.ToldInstalledSnapshot {
+			continue
+		}
+		first, ok := previous[t.Node]
+		index := first.What.SnapshotIndex                // 0 if the history does not have it
+		if index != 0 && index == t.What.SnapshotIndex { // etcd logs each snapshot twice
+			continue
+		}
+		previous[t.Node] = t
+		if !ok {
+			continue
+		}
+
+		if until := min(appliedBy(l, first), l.Ended(t.Node, first.At)); t.At < until {
+			all = append(all, excuse.Window{Node: t.Node, From: t.At, To: excuse.ReadBy(until)})
+		}
+	}
+	return all
+}
+
+// appliedBy returns a time by which a node had applied a snapshot that it had received, or [history.Never].
+func appliedBy(l *excuse.Ledger, received history.Said[history.Told]) time.Duration {
+	at := l.UntilSuccess([]excuse.Window{{Node: received.Node, To: received.At}}, commits)[0].To
+	for _, t := range l.Notes().Told {
+		saved := t.Node == received.Node && t.What.What == history.ToldSavedSnapshot
+		if index := received.What.SnapshotIndex; saved && index != 0 && t.What.SnapshotIndex > index {
+			return min(at, t.At)
+		}
+	}
+	return at
+}
+
+// OlderSnapshot requires that the last snapshot that the node has saved is not its newest.
+var OlderSnapshot = excuse.DeclarePrecondition(olderSnapshots, excuse.Rule{
+	Name:     "older-snapshot",
+	Checkers: []string{"recovery"},
+	Event:    "a node saves a snapshot that is older than one that it has received",
+	Anomaly:  "it cannot read its WAL at a start (variant older-snapshot-saved-last)",
+	Node:     "that node",
+	Period:   "until its next snapshot",
+	Why:      "etcd 3.7 starts from the last snapshot in its WAL, and not from the newest.",
+})
+
+// olderSnapshots returns the periods in which the last snapshot that a node has stored is not its newest.
+func olderSnapshots(l *excuse.Ledger) (all []excuse.Window) {
+	received := map[string]history.Said[history.Told]{} // by node: the last installed snapshot
+	open := map[string]int{}                            // by node: an index of all
+	for _, t := range l.Notes().Told {
+		saved := t.What.What == history.ToldSavedSnapshot
+		if !saved && t.What.What != history.ToldInstalledSnapshot {
+			continue
+		}
+		if i, ok := open[t.Node]; ok {
+			all[i].To = t.At
+			delete(open, t.Node)
+		}
+		newer := received[t.Node]
+		switch {
+		case !saved:
+			received[t.Node] = t
+		case t.What.SnapshotIndex < newer.What.SnapshotIndex && t.At <= excuse.ReadBy(l.Ended(t.Node, newer.At)):
+			open[t.Node] = len(all)
+			all = append(all, excuse.Window{Node: t.Node, From: t.At, To: history.Never})
+		}
+	}
+	return all
+}
