@@ -87,6 +87,7 @@ func (all Registry) Run(
 			r.Subject = facts.Subject
 			r.FindsLostWrites = facts.FindsLostWrites
 			r.Internal = facts.Internal
+			r.Needs = facts.Needs
 			if part != h {
 				r.Workload = part.Notes().Test.Workload
 			}

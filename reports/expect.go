@@ -18,8 +18,8 @@ import (
 //
 // "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
 // with none of them, whatever else it finds. This suits old releases, which have several bugs at once. After
-// "lacks:", a signature without a variant stands for all its variants, and its checker must have seen and classified
-// the whole history of a run that tested enough.
+// "lacks:", a signature without a variant stands for all its variants, and the run must have been able to show it;
+// see [Summary.CouldMiss].
 type Expectation string
 
 // The expectations without arguments. The empty expectation means valid, or invalid if a bug was planted.
@@ -151,47 +151,14 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	case mismatch != "":
 		return Failed, "", "a violation was expected, and none was found"
 	}
-	if gap, ok := checking.MostSerious(e.gaps(s)); ok {
-		return Unknown, gap.Reason, fmt.Sprintf("%s cannot be confirmed, because %s: %s", e, gap.Why, s.Why)
+	if signatures, ok := strings.CutPrefix(string(e), lacks+":"); ok {
+		for signature := range strings.SplitSeq(signatures, ",") {
+			if gap := s.CouldMiss(signature, nil); gap != nil {
+				return Unknown, gap.Reason, fmt.Sprintf("%s cannot be confirmed, because %s: %s", e, gap.Why, s.Why)
+			}
+		}
 	}
 	return Passed, "", s.Why
-}
-
-// gaps returns an unknown result for each reason why a run may have overlooked a finding that "lacks:" forbids.
-func (e Expectation) gaps(s Summary) (gaps []checking.Result) {
-	signatures, ok := strings.CutPrefix(string(e), lacks+":")
-	if !ok {
-		return nil
-	}
-
-	if s.Shortened != "" {
-		gaps = append(gaps, checking.Unknownf("the load was not complete").Because(checking.TestedTooLittle))
-	}
-	if signature := e.firstNamed(s, s.Unproved); signature != "" {
-		gaps = append(gaps, checking.Unknownf("the tolerated finding %s is likely, but not proved", signature))
-	}
-	recorded := len(s.Complete)+len(s.Partial) > 0
-	for signature := range strings.SplitSeq(signatures, ",") {
-		checker, _, _ := strings.Cut(signature, "/")
-		reason := s.Partial[checker]
-		if !recorded && slices.Contains(s.Violated, checker) {
-			reason = checking.StoppedAtFinding
-		}
-		switch {
-		case reason != "":
-			gaps = append(gaps, checking.Unknownf("%s did not check the whole history (%s)", checker, reason).Because(reason))
-		case recorded && !slices.Contains(s.Complete, checker):
-			gaps = append(gaps, checking.Unknownf("the run has no checker %s", checker))
-		}
-	}
-
-	// These results vouch for the run: its history is intact, its faults were confirmed, and it had load during them.
-	for _, name := range s.checkersOf(checking.Thoroughness) {
-		if reason := s.Partial[name]; reason != "" {
-			gaps = append(gaps, checking.Unknownf("the result of %s is unknown (%s)", name, reason).Because(reason))
-		}
-	}
-	return gaps
 }
 
 // match returns the first signature of a run that the expectation names, or "". For "lacks:", tolerated ones count if

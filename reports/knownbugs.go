@@ -77,15 +77,25 @@ func (r Run) unproved() (signatures []string) {
 	return signatures
 }
 
-// counts returns how often each signature showed, or nil if none did.
-func (r Run) counts() (counts map[string]int) {
+// counts returns how often each signature showed, and in how many episodes. Both are nil if none did.
+func (r Run) counts() (counts, episodes map[string]int) {
+	findings := map[string][]checking.Finding{}
 	for _, result := range r.Results {
 		for _, f := range slices.Concat(result.Findings, result.Tolerated) {
-			if counts == nil {
-				counts = map[string]int{}
-			}
-			counts[f.Signature] += 1 + f.Repeats
+			findings[f.Signature] = append(findings[f.Signature], f)
 		}
 	}
-	return counts
+	if len(findings) == 0 {
+		return nil, nil
+	}
+
+	counts = map[string]int{}
+	episodes = map[string]int{}
+	for signature, all := range findings {
+		episodes[signature] = checking.Episodes(all)
+		for _, f := range all {
+			counts[signature] += 1 + f.Repeats
+		}
+	}
+	return counts, episodes
 }

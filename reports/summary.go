@@ -64,6 +64,12 @@ type Summary struct {
 	Tolerated []string `json:"tolerated,omitempty"`
 	// Counts says how often each of those signatures showed, and each of the tolerated ones.
 	Counts map[string]int `json:"counts,omitempty"`
+	// Episodes is like Counts, but violations that are close enough in time to have one cause count once.
+	Episodes map[string]int `json:"episodes,omitempty"`
+	// Had is what the run really had. It is nil in the summaries of earlier releases.
+	Had *Conditions `json:"had,omitempty"`
+	// Blind says, for each signature that the run could not observe, why not. A signature stands for its variants too.
+	Blind map[string]string `json:"blind,omitempty"`
 	// Formerly has, by signature, the broader ones that earlier releases gave that crash.
 	Formerly map[string][]string `json:"formerly,omitempty"`
 	// Unproved has those of the tolerated signatures for which no finding is certain.
@@ -227,7 +233,9 @@ func (r Run) Summarize() Summary {
 			}
 		}
 	}
-	s.Counts = r.counts()
+	s.Counts, s.Episodes = r.counts()
+	s.Had = r.conditions()
+	s.Blind = r.blindSpots(s.Had.Instruments)
 	s.Formerly = FormerSignatures(r.Results)
 	s.Unproved = r.unproved()
 	s.Complete, s.Partial = r.completeness()

@@ -16,7 +16,28 @@ type Facts struct {
 	Anomalies, Variants []string
 	// OpenVariants says that the variants cannot be listed, because they name a request, an error or a log line.
 	OpenVariants bool
+	// Needs lists the signatures that the checker cannot find in every run that it passes.
+	Needs []Need
 }
+
+// Need is what a run must have had for the absence of a signature to mean something.
+type Need struct {
+	// Signature also stands for all its variants.
+	Signature string `json:"signature"`
+	// Instrument, if set, is the only means of observing it.
+	Instrument Instrument `json:"instrument,omitempty"`
+	// HiddenBy names the excuses that may hide it. The checker must have applied none of them.
+	HiddenBy []string `json:"hidden_by,omitempty"`
+}
+
+// Instrument is a means of observation that only some runs have.
+type Instrument string
+
+// The instruments.
+const (
+	RaceDetector Instrument = "race-detector" // the servers were built with Go's race detector
+	SyncTap      Instrument = "sync-tap"      // the tap saw the syncs of members that are meant to sync
+)
 
 // Subject is the property that a valid result establishes. It is empty for a property that reports do not single out.
 type Subject string

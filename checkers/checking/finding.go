@@ -2,6 +2,7 @@ package checking
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -64,6 +65,33 @@ func (f Finding) occurrence() occurrence {
 func (f *Finding) Repeat(other Finding) {
 	f.Repeats++
 	f.others = append(f.others, other.occurrence())
+}
+
+// episodeLength is how long the violations that have one cause, such as a change of leader, may go on.
+const episodeLength = 3 * time.Second
+
+// Episodes returns how many of the violations of some findings are far enough apart to have separate causes. Repeats
+// without a time may all have one cause, so only each doubling of their number counts.
+func Episodes(findings []Finding) (n int) {
+	var times []time.Duration
+	untimed := 0
+	for _, f := range findings {
+		untimed += max(0, f.Repeats-len(f.others))
+		times = append(times, f.At)
+		for _, o := range f.others {
+			times = append(times, o.at)
+		}
+	}
+	slices.Sort(times)
+
+	var began time.Duration
+	for _, at := range times {
+		if n == 0 || at-began > episodeLength {
+			began = at
+			n++
+		}
+	}
+	return n + bits.Len(uint(untimed/2))
 }
 
 // Evidence is an operation or an observation in the proof of a [Finding].

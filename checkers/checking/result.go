@@ -106,6 +106,8 @@ type Result struct {
 	FindsLostWrites bool `json:"finds_lost_writes,omitempty"`
 	// Internal says that the checker judges what nodes send, store, report or log, and not what clients saw.
 	Internal bool `json:"internal,omitempty"`
+	// Needs lists the signatures that the checker cannot find in every run that it passes.
+	Needs []Need `json:"needs,omitempty"`
 	// Porcupine says how many keys Porcupine confirmed as linearizable. It is nil if Porcupine was not asked.
 	Porcupine *CrossCheck `json:"porcupine,omitempty"`
 

@@ -3,6 +3,7 @@ package consistency
 import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/serial"
 )
 
@@ -130,6 +131,9 @@ func Checkers() map[string]checking.Entry {
 				FindsLostWrites: true,
 				Anomalies:       []string{checking.WrongAnswer, checking.IndexRegression},
 				OpenVariants:    true,
+				Needs: []checking.Need{
+					{Signature: "tree/index-regression", HiddenBy: []string{excuse.OldTombstone.Name}},
+				},
 			},
 		},
 		"wakeup": {

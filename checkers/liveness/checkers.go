@@ -14,6 +14,7 @@ func Checkers() map[string]checking.Entry {
 				Internal:     true,
 				Anomalies:    []string{checking.Panic},
 				OpenVariants: true,
+				Needs:        []checking.Need{{Signature: panicPrefix + "warning-data-race", Instrument: checking.RaceDetector}},
 			},
 		},
 		"recovery": {

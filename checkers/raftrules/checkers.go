@@ -1,6 +1,9 @@
 package raftrules
 
-import "github.com/sunder-dev/sunder/checkers/checking"
+import (
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+)
 
 // Checkers returns the checkers of this package, by name.
 func Checkers() map[string]checking.Entry {
@@ -18,6 +21,13 @@ func Checkers() map[string]checking.Entry {
 					checking.StaleVote, checking.UnsyncedAck,
 				},
 				Variants: []string{"election", "commit", "entry", "vote", "skipped-term", "new-candidate", "follower"},
+				Needs: []checking.Need{
+					{Signature: "wire/unsynced-acknowledgement", Instrument: checking.SyncTap},
+					{Signature: "wire/forgotten-entry", HiddenBy: []string{excuse.NoSync.Name}},
+					{Signature: "wire/forgotten-term", HiddenBy: []string{excuse.NoSync.Name}},
+					{Signature: "wire/double-vote", HiddenBy: []string{excuse.NoSync.Name}},
+					{Signature: "wire/missing-quorum", HiddenBy: []string{excuse.UnknownVoters.Name, excuse.OwnCluster.Name}},
+				},
 			},
 		},
 		"stored": {
@@ -32,6 +42,9 @@ func Checkers() map[string]checking.Entry {
 					checking.UnsavedVote,
 				},
 				Variants: []string{"term", "log", "beyond-snapshot"},
+				Needs: []checking.Need{
+					{Signature: "stored/unsaved-vote", HiddenBy: []string{excuse.UnknownVoters.Name}},
+				},
 			},
 		},
 		"state": {

@@ -78,7 +78,7 @@ func (f *nightFlags) check(out string) error {
 func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights {
 	f.accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	f.accept.WarnOfConditions(cmd.ErrOrStderr())
-	nights := record.Nights{Accepted: f.accept.Reasons()}
+	nights := record.Nights{Accepted: f.accept.Reasons(), Limited: f.accept.Limited()}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}
 		f.memory = memory.Open(cmd.Context(), a.system(), f.dir, options)
@@ -105,8 +105,9 @@ func (f *nightFlags) repeater(say io.Writer, share, left time.Duration) record.R
 	return r
 }
 
-// repeatOf returns the run that has tonight's arguments, but the seed, the load and the faults of a finding. Stored
-// settings are data: only [record.RepeatedFlags] are read, and they are validated like a command line.
+// repeatOf returns the run that has tonight's arguments, but the seed, the load and the faults of a finding, and the
+// race detector if its example had that. Stored settings are data: only [record.RepeatedFlags] are read, and they are
+// validated like a command line.
 func (a app) repeatOf(t record.Tracked, tonight []string) (run record.RepeatRun, err error) {
 	stored := t.Example.Settings
 	if stored["seed"] == "" {
@@ -118,6 +119,13 @@ func (a app) repeatOf(t record.Tracked, tonight []string) (run record.RepeatRun,
 		run.Args = append(run.Args, "--"+flag+"="+stored[flag])
 	}
 	set("seed")
+	if t.NeedsRaceDetector() {
+		race, err := a.raceArgsOf(tonight)
+		if err != nil {
+			return run, err
+		}
+		run.Args = append(run.Args, race...)
+	}
 
 	// The seed usually gives the same settings again, and the server's random flags with them. Naming a setting may
 	// change the others, so name only those that differ.
@@ -146,6 +154,17 @@ func (a app) repeatOf(t record.Tracked, tonight []string) (run record.RepeatRun,
 		}
 	}
 	return run, errors.New("tonight's flags do not allow the settings of its run")
+}
+
+// raceArgsOf is [app.raceArgs] for the arguments of a run.
+func (a app) raceArgsOf(args []string) ([]string, error) {
+	f := &runFlags{app: a}
+	p, err := f.parse(args)
+	if err != nil {
+		return nil, err
+	}
+	_ = targetset.Close(p.Test.Target) // idle connections
+	return a.raceArgs(f.spec.Target, p.Source != nil)
 }
 
 // longest returns the time after which a run is stopped.

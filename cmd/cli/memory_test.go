@@ -6,8 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 func TestARepeatTakesOnlySeedLoadAndFaultsFromTheMemory(t *testing.T) {
@@ -50,5 +52,21 @@ func TestBadFlagsOfTheMemory(t *testing.T) {
 	for _, flag := range []string{"--memory=", "--repeat-budget=1m", "--memory=" + out, "--memory=" + filepath.Dir(out)} {
 		requireExit(t, child.Usage, "search", "-o", out, flag)
 		require.NoDirExists(t, out)
+	}
+}
+
+func TestARepeatHasTheRaceDetectorOfItsExample(t *testing.T) {
+	a := app{Catalogue: Default()}
+	var recorded, earlier, plain record.Tracked
+	recorded.Example.Had = &reports.Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}
+	earlier.Last.Server = "etcd@v3.6.15+race"
+	for want, findings := range map[string][]record.Tracked{"etcd@v3.6.16+race": {recorded, earlier}, "etcd@v3.6.16": {plain}} {
+		for _, finding := range findings {
+			finding.Example.Settings = map[string]string{"seed": "5"}
+			run, err := a.repeatOf(finding, []string{"--target=etcd@v3.6.16"})
+			require.NoError(t, err)
+			test, _ := a.describe(run.Args)
+			require.Equal(t, want, test.About.Target)
+		}
 	}
 }

@@ -100,6 +100,18 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 	}
 }
 
+// countFindings counts the findings of a search, with the tolerated ones that have become more frequent.
+func countFindings(s reports.Suite) int {
+	n := len(s.Findings)
+	for _, o := range s.Outcomes {
+		listed := slices.ContainsFunc(s.Findings, func(f reports.SuiteFinding) bool { return f.Signature == o.Name })
+		if o.Class == record.FindingsClass && o.Status == reports.Failed && !listed {
+			n++
+		}
+	}
+	return n
+}
+
 func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 	const mostNotRun = 3 // with more, their commands would bury the cause
 	var reasons []string
@@ -110,7 +122,7 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 		switch {
 		case o.Class == record.RunsClass: // beside invalid runs, its status "passed" would mislead
 			page = record.SearchPageFile
-			totals = fmt.Sprintf("%s; %s", s.Worst(), prose.Count(len(s.Findings), "finding")) // its outcomes are not runs
+			totals = fmt.Sprintf("%s; %s", s.Worst(), prose.Count(countFindings(s), "finding")) // its outcomes are not runs
 			fmt.Fprintf(w, "%-8s %s\n", o.Name, console.OneLine(o.Why))
 		case o.Status == reports.Passed:
 		case o.Status == reports.NotRun && s.Count(reports.NotRun) > mostNotRun:

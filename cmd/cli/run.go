@@ -125,6 +125,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	options := f.check.Options(cmd.ErrOrStderr())
 	options.FailOnKnownBugs = options.FailOnKnownBugs || test.FailOnKnownBugs
 	test.About.Libraries = f.spec.Libraries(p, options.Accepted)
+	test.About.RaceDetector = p.Source != nil && p.Source.Recipe.Race
 	runner := f.runner(options, cmd.ErrOrStderr())
 	runner.NotLive = f.spec.Expect.IgnoresAmong(f.Checkers)
 	runner.Judged = func(o sunder.Outcome) {

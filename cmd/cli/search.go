@@ -210,22 +210,32 @@ const raceBudget = 30 * time.Minute
 // prepareRace builds the server with the race detector, and returns the arguments that select it. They are nil if the
 // search is short, or if its server has no such edition.
 func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
-	name, versions, entry, err := f.targets().Find(f.ofRuns.Lookup("target").Value.String())
-	if err != nil || entry.Recipe == nil || s.Budget < raceBudget || strings.Contains(versions[0], "+") ||
-		len(versions) > 1 || f.ofRuns.Changed("bug") || f.ofRuns.Changed("threshold") { // it is several times slower
+	if s.Budget < raceBudget || f.ofRuns.Changed("bug") || f.ofRuns.Changed("threshold") { // it is several times slower
+		return nil, nil
+	}
+	race, err := f.raceArgs(f.ofRuns.Lookup("target").Value.String(), s.Pin != nil)
+	if race == nil {
+		return nil, err
+	}
+	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say); err != nil {
+		return nil, err
+	}
+	return race, nil
+}
+
+// raceArgs returns the arguments that select the race detector for a value of --target, or nil if none do.
+func (a app) raceArgs(server string, fromSource bool) ([]string, error) {
+	name, versions, entry, err := a.targets().Find(server)
+	if err != nil || entry.Recipe == nil || strings.Contains(versions[0], "+") || len(versions) > 1 {
 		return nil, err
 	}
 	if entry.Version == "" { // a target file decides for all runs
 		return nil, nil
 	}
-	if s.Pin != nil {
+	if fromSource {
 		versions[0] = programs.SourceEdition
 	}
-	race := []string{fmt.Sprintf("--target=%s@%s+%s", name, versions[0], target.RaceEdition)}
-	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say); err != nil {
-		return nil, err
-	}
-	return race, nil
+	return []string{fmt.Sprintf("--target=%s@%s+%s", name, versions[0], target.RaceEdition)}, nil
 }
 
 // plan validates the flags, and returns the search.

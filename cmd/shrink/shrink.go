@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
@@ -51,6 +52,7 @@ type Shrinker struct {
 type Tried struct {
 	Flags                   map[string]string
 	Made, invalid, verdicts int
+	blind                   int    // tries with a verdict that could have missed the violation
 	trouble                 string // error of the last try without a verdict
 }
 
@@ -62,6 +64,9 @@ func (t Tried) String() string {
 	text := fmt.Sprintf("%d of %d tries", t.invalid, t.Made)
 	if broken := t.Made - t.verdicts; broken > 0 {
 		text += fmt.Sprintf(" (%d came to no verdict)", broken)
+	}
+	if t.blind > 0 {
+		text += fmt.Sprintf(" (%d could have missed it)", t.blind)
 	}
 	return text
 }
@@ -123,6 +128,8 @@ func (s Shrinker) Try(ctx context.Context, flags map[string]string) (Tried, erro
 			t.verdicts++
 			if verdict == checking.Invalid && (s.Signature == "" || slices.Contains(end.Summary.Signatures, s.Signature)) {
 				t.invalid++
+			} else if end.Summary.CouldMiss(s.Signature, &reports.Conditions{}) != nil { // it has fewer faults on purpose
+				t.blind++
 			}
 		}
 	}

@@ -46,6 +46,9 @@ type Test struct {
 	// ServerVersion is the version that the members reported after their launch, such as "v3.7.5". Different ones are
 	// joined by commas. It is empty if they reported none.
 	ServerVersion string `json:"server_version,omitempty"`
+	// RaceDetector says that sunder built the servers from a working tree with Go's race detector. For a release, Target
+	// says so.
+	RaceDetector bool `json:"race_detector,omitempty"`
 	// Companions are the nodes that are not members: client processes, the resource that a lock guards, and the
 	// nodes of the target's other roles.
 	Companions []string `json:"companions,omitempty"`

@@ -114,9 +114,19 @@ func (a *Accept) Reasons() map[string]string {
 	return reasons
 }
 
+// Limited returns the entries whose only conditions are a target and its versions.
+func (a *Accept) Limited() []history.KnownBug {
+	return slices.DeleteFunc(slices.Clone(a.findings), func(b history.KnownBug) bool {
+		return !isConditional(b) || needsHistory(b)
+	})
+}
+
+// needsHistory reports whether the name and the version of a server cannot decide the conditions of a finding.
+func needsHistory(b history.KnownBug) bool { return b.Library != "" || b.When != "" || b.AtMost != "" }
+
 // isConditional reports whether a finding needs more than its signature to be accepted.
 func isConditional(b history.KnownBug) bool {
-	return b.Target+b.Library+b.Since != "" || len(b.Fixed) > 0 || b.When != "" || b.AtMost != ""
+	return b.Target+b.Since != "" || len(b.Fixed) > 0 || needsHistory(b)
 }
 
 func (a *Accept) Set(path string) error {

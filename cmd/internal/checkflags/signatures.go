@@ -28,13 +28,13 @@ func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 	console.Warn(w, a.path, mistakes)
 }
 
-// WarnOfConditions names the entries that [Accept.Reasons] leaves out.
+// WarnOfConditions names the entries that neither [Accept.Reasons] nor [Accept.Limited] returns.
 func (a *Accept) WarnOfConditions(w io.Writer) {
 	var warnings []string
 	for _, b := range a.findings {
-		if isConditional(b) {
-			warnings = append(warnings, fmt.Sprintf("%.200q has conditions, which only --accept applies; it still fails "+
-				"the job", b.Signatures[0]))
+		if needsHistory(b) {
+			warnings = append(warnings, fmt.Sprintf("%.200q has library, when or at_most, which only --accept applies; "+
+				"it still fails the job", b.Signatures[0]))
 		}
 	}
 	console.Warn(w, a.path, warnings)

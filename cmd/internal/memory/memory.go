@@ -220,9 +220,10 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 	if !r.Result().Started.Equal(started) {
 		return gone
 	}
-	accepted := r.Background.Accepted
+	told := r.Background
 	r.Background = m.Recall(dir, r.Result().Night)
-	r.Background.Accepted = accepted
+	r.Background.Accepted = told.Accepted
+	r.Background.Limited = told.Limited
 	return m.Keep(dir, r.Result(), true)
 }
 
@@ -366,12 +367,20 @@ func (m *Memory) addFindings(r record.Result) {
 		if t.Dir != "" {
 			f.Command = record.Relocate(t.Command, m.path, map[string]string{t.Dir: evidenceOf(t)})
 		}
-		if i := slices.IndexFunc(m.Findings, func(old finding) bool { return old.Key() == t.Key() }); i >= 0 {
+
+		same := func(old finding) bool { return old.Key() == t.Key() }
+		replaced := func(old finding) bool { return old.Target == t.Target && slices.Contains(t.Replaces, old.Signature) }
+		i := slices.IndexFunc(m.Findings, same)
+		if i < 0 {
+			i = slices.IndexFunc(m.Findings, replaced)
+		}
+		if i >= 0 {
 			f.Before = new(m.Findings[i].Tracked)
 			m.Findings[i] = f
 		} else {
 			m.Findings = append(m.Findings, f)
 		}
+		m.Findings = slices.DeleteFunc(m.Findings, replaced)
 	}
 
 	slices.SortStableFunc(m.Findings, func(a, b finding) int { return b.Night.Compare(a.Night) })

@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -32,6 +33,7 @@ type nightly struct {
 	Options
 	path, out, series, class string
 	accepted                 record.Accepted
+	limited                  []history.KnownBug
 	// repeat is what each repeat does; nil means that there are none. killed ends the night in its last run.
 	repeat *recordtest.Run
 	killed bool
@@ -69,7 +71,7 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	d, err := record.Open(n.Context(), sys, n.out)
 	require.NoError(n, err)
 	defer d.Close()
-	d.Nights = record.Nights{Memory: m, Accepted: n.accepted}
+	d.Nights = record.Nights{Memory: m, Accepted: n.accepted, Limited: n.limited}
 	runner := record.Runner{Jobs: 1, Args: func(int) []string { return nil }, AtMost: func(int) time.Duration { return time.Hour }}
 	err = runner.Run(n.Context(), d, plan)
 	if err == nil && n.repeat != nil {
@@ -333,5 +335,73 @@ func BenchmarkAddANight(b *testing.B) {
 			b.ReportMetric(float64(usage.Maxrss)/1024, "peak-MiB") // Linux counts in KiB
 			b.ReportMetric(float64(sizeOf(path, []string{reports.IndexFile}))/1024, "page-KiB")
 		})
+	}
+}
+
+func TestARepeatNeedsTheFaultsOfItsExample(t *testing.T) {
+	n := newNightly(t)
+	bug := recordtest.Run{Signatures: []string{"log/a"}, Faults: []string{"kill", "power"}}
+	n.night(bug, bug, bug, bug, bug)
+
+	n.repeat = &recordtest.Run{Faults: []string{"kill"}}
+	result := n.night(valid)
+	require.Zero(t, result.Findings[0].CleanRepeats)
+	require.Contains(t, strings.Join(result.Warnings, " "), "no confirmed fault power")
+
+	n.repeat = &recordtest.Run{Faults: []string{"kill", "pause", "power"}}
+	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
+}
+
+func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
+	crash := func(signatures ...string) recordtest.Run {
+		return recordtest.Run{Signatures: signatures, Formerly: "log/a log/b"}
+	}
+	t.Run("one crash had two signatures", func(t *testing.T) {
+		n := newNightly(t)
+		n.night(bugAB)
+		result := n.night(crash("log/here"))
+		require.Equal(t, "failed; ongoing log/here 2/2", morning(result))
+		require.Contains(t, result.Warnings, "the finding log/a of an earlier release continues as log/here")
+		require.Equal(t, morning(result), morning(n.resume(valid)))
+		require.Equal(t, "passed; ongoing log/here 2/3", morning(n.night(valid)))
+	})
+	t.Run("two crashes had one signature", func(t *testing.T) {
+		n := newNightly(t)
+		n.night(bugA)
+		result := n.night(crash("log/here"), crash("log/there"))
+		require.Equal(t, "failed; new log/there 1/2; ongoing log/here 2/3", morning(result))
+	})
+	t.Run("its repeat decides, and is not clean", func(t *testing.T) {
+		n := newNightly(t)
+		n.night(bugA)
+		n.repeat = new(crash("log/here"))
+		findings := n.night(valid).Findings
+		require.Len(t, findings, 1)
+		require.Equal(t, "log/here", findings[0].Signature)
+		require.Equal(t, reports.StateOngoing, findings[0].State)
+		require.Zero(t, findings[0].CleanRepeats)
+	})
+	t.Run("it stays accepted", func(t *testing.T) {
+		n := newNightly(t)
+		n.accepted = record.Accepted{"log/a": "ticket 7"}
+		result := n.night(crash("log/here"))
+		require.Equal(t, "passed; accepted log/here 1/1", morning(result))
+		require.Contains(t, strings.Join(result.Warnings, " "), "replace it with log/here")
+		require.Equal(t, "passed; accepted log/here 1/2", morning(n.night(valid)))
+	})
+}
+
+func TestAFindingIsAcceptedOnlyForItsTargetAndVersions(t *testing.T) {
+	for want, entries := range map[string][]history.KnownBug{
+		"passed; accepted log/a 1/1": {{Target: "raft"}},
+		"failed; new log/a 1/1":      {{Target: "etcd"}, {Target: "raft", Since: "v1.0.0"}},
+	} {
+		for _, b := range entries {
+			b.About = "ticket 7"
+			b.Signatures = bugA.Signatures
+			n := newNightly(t)
+			n.limited = []history.KnownBug{b}
+			require.Equal(t, want, morning(n.night(bugA)))
+		}
 	}
 }

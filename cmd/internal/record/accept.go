@@ -1,19 +1,44 @@
 package record
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // Accepted has, by signature, the reasons for the findings despite which a job passes.
 type Accepted map[string]string
 
+// An acceptance is all findings despite which a job passes.
+type acceptance struct {
+	always Accepted
+	// limited are accepted only for their targets and versions.
+	limited []history.KnownBug
+}
+
+func (b Background) acceptance() acceptance { return acceptance{b.Accepted, b.Limited} }
+func (n Nights) acceptance() acceptance     { return acceptance{n.Accepted, n.Limited} }
+
+// reason returns why a violation of a server is accepted, under its signature or a former one, or "".
+func (reasons acceptance) reason(server string, v Violation) (reason string) {
+	for _, signature := range v.Names() {
+		reason = cmp.Or(reason, reasons.always[signature])
+	}
+	for _, b := range reasons.limited {
+		if _, affected := b.For(history.Test{Target: server}); affected && slices.ContainsFunc(v.Names(), b.Causes) {
+			reason = cmp.Or(reason, b.About)
+		}
+	}
+	return reason
+}
+
 // apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has
 // without them, except that a checker may have stopped at one. The violations remain, so the run stays invalid.
-func (reasons Accepted) apply(e End) End {
-	counts := func(v Violation) bool { return reasons[v.Signature] == "" }
+func (reasons acceptance) apply(e End) End {
+	counts := func(v Violation) bool { return reasons.reason(e.Server, v) == "" }
 	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {
 		return e
 	}
@@ -34,8 +59,8 @@ func (reasons Accepted) apply(e End) End {
 }
 
 // applyTo returns a job whose attempts of test cases have the ends that count. Those of a search depend on its base.
-func (reasons Accepted) applyTo(j Job) Job {
-	if len(reasons) == 0 {
+func (reasons acceptance) applyTo(j Job) Job {
+	if len(reasons.always)+len(reasons.limited) == 0 {
 		return j
 	}
 	j.Attempts = slices.Clone(j.Attempts)

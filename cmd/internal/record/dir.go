@@ -13,6 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -24,10 +25,12 @@ type Memory interface {
 	Keep(dir string, r Result, complete bool) error
 }
 
-// Nights connects a job to those of other nights. Both fields may be nil.
+// Nights connects a job to those of other nights. All fields may be nil.
 type Nights struct {
 	Memory   Memory
 	Accepted Accepted
+	// Limited are accepted too, but only for their targets and versions.
+	Limited []history.KnownBug
 }
 
 // A Dir is the locked directory of a job. Once the job has started, its methods may be called concurrently.
@@ -119,6 +122,7 @@ func (d *Dir) recall(r Record) (b Background) {
 		b = d.Nights.Memory.Recall(d.Path, r.night())
 	}
 	b.Accepted = d.Nights.Accepted
+	b.Limited = d.Nights.Limited
 	return b
 }
 

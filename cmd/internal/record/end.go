@@ -167,12 +167,34 @@ func allows(expect reports.Expectation, s reports.Summary, signature string) boo
 	return status != reports.Failed
 }
 
-// lacks returns those of the signatures that a run rules out.
-func (r Results) lacks(signatures []string) []string {
-	return slices.DeleteFunc(slices.Clone(signatures), func(signature string) bool {
-		status, _, _ := reports.Expectation("lacks:"+signature).Judge(r.Summary, r.Trouble)
-		return status != reports.Passed
-	})
+// seek notes which of the signatures that an attempt looks for it has ruled out.
+func (e *End) seek(a Attempt, s reports.Summary) {
+	example := a.ExampleHad
+	if a.Twin != 0 { // it has the flags and the machine of the other run, and their faults differ only by chance
+		example = &reports.Conditions{}
+	}
+	for _, signature := range a.Sought {
+		switch gap := s.CouldMiss(signature, example); {
+		case s.Shows(signature):
+		case gap != nil:
+			e.Blind = gap.Why
+		default:
+			e.Lacks = append(e.Lacks, signature)
+		}
+	}
+}
+
+// outdated returns the warnings about the signatures of earlier releases that the run expected or accepted.
+func (r Results) outdated(expect reports.Expectation) []string {
+	warnings := expect.Outdated(r.Summary)
+	for _, result := range r.Results {
+		for _, f := range result.Tolerated {
+			if f.Known != nil && f.Known.Ref == "" {
+				warnings = append(warnings, reports.Outdated(f.Known.Signatures, r.Summary.Formerly)...)
+			}
+		}
+	}
+	return warnings
 }
 
 // settingsOf returns the values of [RepeatedFlags] in the run in a directory, as far as they can be read.
@@ -198,14 +220,17 @@ func (r Results) violations() (all []Violation) {
 	}
 
 	described := map[string]string{}
+	shownAt := map[string]time.Duration{}
 	for _, result := range r.Results {
 		for _, f := range result.Findings {
 			described[f.Signature] = cmp.Or(described[f.Signature], f.Anomaly.Why)
+			shownAt[f.Signature] = cmp.Or(shownAt[f.Signature], f.At)
 		}
 	}
 	for _, signature := range signatures {
 		why := foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)
-		all = append(all, Violation{Signature: signature, Why: why})
+		had := s.Had.Until(cmp.Or(shownAt[signature], s.Duration))
+		all = append(all, Violation{Signature: signature, Why: why, Formerly: s.Formerly[signature], Had: had})
 	}
 
 	if s.Found != nil {
@@ -222,9 +247,11 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 	end := classify(p.expectation(a), e, seen)
 	if e.results != nil {
 		a.Command = cmp.Or(e.results.Summary.Command, a.Command)
+		end.Outdated = e.results.outdated(p.expectation(a))
 	}
-	if e.results != nil && end.Status != reports.Broken {
-		end.Lacks = e.results.lacks(a.Sought)
+	if e.results != nil && end.Status != reports.Broken && e.results.Trouble == "" {
+		end.seek(a, e.results.Summary)
+		end.count(a, e.results.Summary)
 	}
 	if dir := filepath.Join(root, a.Dir); end.Status == reports.Failed && len(end.Violations) > 0 {
 		end.Settings = settingsOf(dir)
@@ -235,7 +262,7 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 
 	ignored := history.KnownBug{Signatures: a.Ignored}
 	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
-		return ignored.Causes(v.Signature) || v.Expected && a.Role == Repeat
+		return slices.ContainsFunc(v.Names(), ignored.Causes) || v.Expected && a.Role == Repeat
 	})
 	a.End = &end
 	return a

@@ -100,7 +100,7 @@ func (n *night) add(p Plan, a Attempt) {
 // track returns the findings that the night has looked for or found, as they stand after it.
 func (n *night) track(b Background) (all []Tracked) {
 	known := map[string]bool{}
-	for _, t := range b.Findings {
+	for _, t := range n.renamed(b.Findings) {
 		known[t.Key()] = true
 		t.Example.Job = cmp.Or(t.Example.Job, n.ofTarget[t.Target])
 		if n.hits[t.Key()] != nil || n.jobs[t.Example.Job] && t.State != reports.StateClosed {
@@ -120,12 +120,62 @@ func (n *night) track(b Background) (all []Tracked) {
 	for i := range all {
 		t := &all[i]
 		n.update(t)
-		t.Accepted = b.Accepted[t.Signature]
+		t.Accepted = b.acceptance().reason(t.Last.Server, Violation{Signature: t.Signature, Formerly: t.Formerly})
+		for _, h := range n.hits[t.Key()] {
+			if b.acceptance().reason(h.End.Server, h.Violation) == "" { // as in another version
+				t.Accepted = ""
+			}
+		}
 		if b.Evidence == "" {
 			t.State = reports.StateFound
 		}
 	}
 	return all
+}
+
+// renamed returns the findings of earlier nights under tonight's signatures. A crash that an earlier release named by
+// its message continues as the one that its example shows again, or else as the first with that message. Any other
+// crash with that message is new. Until then the old signature stays, and no run with such a crash is clean.
+func (n *night) renamed(earlier []Tracked) (all []Tracked) {
+	var outdated []Tracked
+	for _, t := range earlier {
+		if n.heirOf(t) == "" {
+			all = append(all, t)
+		} else {
+			outdated = append(outdated, t)
+		}
+	}
+
+	for _, t := range outdated {
+		former := t.Signature
+		t.Signature = n.heirOf(t)
+		i := slices.IndexFunc(all, func(other Tracked) bool { return other.Key() == t.Key() })
+		if i < 0 { // one crash could have several signatures
+			i = len(all)
+			all = append(all, t)
+		}
+		all[i].Replaces = append(slices.Clip(all[i].Replaces), former)
+	}
+	return all
+}
+
+// heirOf returns the signature under which a finding continues, or "" if that is its own.
+func (n *night) heirOf(t Tracked) (signature string) {
+	if n.hits[t.Key()] != nil {
+		return ""
+	}
+	for _, key := range n.keys {
+		hits := n.hits[key]
+		hadIt := func(h hit) bool { return slices.Contains(h.Formerly, t.Signature) }
+		if key != t.Target+" "+hits[0].Signature || !slices.ContainsFunc(hits, hadIt) {
+			continue
+		}
+		if repeatsOf(t.Example, hits) > 0 {
+			return hits[0].Signature
+		}
+		signature = cmp.Or(signature, hits[0].Signature)
+	}
+	return signature
 }
 
 func (h hit) sighting() reports.Sighting {
@@ -186,7 +236,7 @@ func (n *night) advance(t *Tracked, hits []hit) {
 		t.State = reports.StateNew
 		t.Finder = hits[0].job
 	case closed && len(hits) > 0:
-		*t = Tracked{Finder: hits[0].job, Counted: t.Counted, SuiteFinding: reports.SuiteFinding{
+		*t = Tracked{Finder: hits[0].job, Counted: t.Counted, Replaces: t.Replaces, SuiteFinding: reports.SuiteFinding{
 			Signature: t.Signature, Target: t.Target, First: t.First, State: reports.StateReturned,
 		}}
 	case !closed && nextNight && !t.Unreported:
@@ -246,6 +296,7 @@ const maxSentence = 400
 func (t *Tracked) choose(h hit) {
 	id := h.Started.UTC().Format("20060102T150405.000000")
 	t.Example = Example{ID: fmt.Sprintf("%s-%d", id, h.Number), Job: h.job, Class: h.class, Settings: h.End.Settings}
+	t.Example.Had = h.Had
 	t.Repeats = 0
 	t.RepeatHits = 0
 	t.Sentence = foreign.Clip(strings.TrimSuffix(h.Why, ".")+".", maxSentence)
@@ -261,6 +312,10 @@ func (t *Tracked) addHits(hits []hit) {
 	t.Counted = slices.Clone(t.Counted)
 	for _, h := range hits {
 		t.Counted = append(t.Counted, h.Started)
+		t.Formerly = h.Formerly
+		if h.Role == Repeat && h.Example == t.Example.ID {
+			t.Example.Had = fewerFaults(t.Example.Had, h.Had)
+		}
 		t.Together = slices.DeleteFunc(t.Together, func(other string) bool {
 			inRun := slices.ContainsFunc(h.End.Violations, func(v Violation) bool { return v.Signature == other })
 			return other == t.Signature || !inRun
@@ -285,6 +340,14 @@ func (t *Tracked) addHits(hits []hit) {
 		t.RateRuns = 1 + t.Repeats
 	}
 	t.NeededRepeats = neededRepeats(t.RateHits, t.RateRuns)
+}
+
+// fewerFaults returns the conditions that are easier to repeat, of two runs that showed a finding. Either may be nil.
+func fewerFaults(a, b *reports.Conditions) *reports.Conditions {
+	if a == nil || b != nil && len(b.Faults) < len(a.Faults) {
+		return b
+	}
+	return a
 }
 
 // unchecked says how much the checkers left out in the runs that passed despite a finding.

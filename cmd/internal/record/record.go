@@ -148,6 +148,10 @@ type Attempt struct {
 	// Example is the ID of the run that a [Repeat] repeats, and Sought has the signatures of its findings.
 	Example string   `json:"example,omitempty"`
 	Sought  []string `json:"sought,omitempty"`
+	// ExampleHad is what that run had, if it was recorded.
+	ExampleHad *reports.Conditions `json:"example_had,omitempty"`
+	// Twin is the number of the attempt whose seed an attempt of the base has, in order to count the Sought signatures.
+	Twin int `json:"twin,omitempty"`
 	// Carried says that it was made by an earlier search, which never reported it.
 	Carried bool `json:"carried,omitempty"`
 	// End is nil while it runs, and after the job was killed.
@@ -171,8 +175,15 @@ type End struct {
 	Exits string `json:"exits,omitempty"`
 	// Caveats are the known bugs that the run tolerated or avoided, and what it did not check.
 	Caveats []string `json:"caveats,omitempty"`
-	// Lacks has the sought signatures that the run has ruled out.
+	// Lacks has the sought signatures that the run could have shown, but did not. Blind says why it could have missed
+	// another one.
 	Lacks []string `json:"lacks,omitempty"`
+	Blind string   `json:"blind,omitempty"`
+	// Load is the duration of the load. Counts has the tolerated findings by signature or, for a twin, all findings.
+	Load   time.Duration    `json:"load_ns,omitempty"`
+	Counts map[string]Count `json:"counts,omitempty"`
+	// Outdated has a warning for each signature of an earlier release that matched a crash of the run.
+	Outdated []string `json:"outdated,omitempty"`
 	// Settings are the values of [RepeatedFlags] in a run with violations.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
@@ -186,16 +197,23 @@ type End struct {
 	// Recovered says that the job did not see the attempt end.
 	Recovered bool `json:"recovered,omitempty"`
 
-	accepted bool // see [Accepted.apply]
+	accepted bool // see [acceptance.apply]
 }
 
 // A Violation is one kind of violation in a run.
 type Violation struct {
 	Signature string `json:"signature"`
 	Why       string `json:"why"`
+	// Formerly has the broader signatures that earlier releases gave it.
+	Formerly []string `json:"formerly,omitempty"`
+	// Had is what the run had had when it showed the violation.
+	Had *reports.Conditions `json:"had,omitempty"`
 	// Expected says that the test case allows it, so that it is no finding.
 	Expected bool `json:"expected,omitempty"`
 }
+
+// Names returns the signature, and then the former ones.
+func (v Violation) Names() []string { return append([]string{v.Signature}, v.Formerly...) }
 
 // A Remark is what further attempts have shown about a finding.
 type Remark struct {

@@ -104,7 +104,7 @@ func (t *turns) add(end End) error {
 	if t.inconclusive < maxInconclusive {
 		return nil
 	}
-	return fmt.Errorf("its repeats were inconclusive: %s", end.Why)
+	return fmt.Errorf("its repeats were inconclusive: %s", cmp.Or(end.Blind, end.Why))
 }
 
 // nextRepeat returns the finding whose turn it is, and the signatures of all that have its example.
@@ -123,14 +123,24 @@ func nextRepeat(findings []Tracked, job string, all map[string]turns) (next Trac
 	for _, t := range findings {
 		if t.Example.ID == next.Example.ID {
 			signatures = append(signatures, t.Signature)
+			next.Example.Had = latest(next.Example.Had, t.Example.Had)
 		}
 	}
 	return next, signatures
 }
 
+// latest returns the conditions of one run at the later of two moments.
+func latest(a, b *reports.Conditions) *reports.Conditions {
+	if a == nil || b != nil && len(b.Faults) > len(a.Faults) {
+		return b
+	}
+	return a
+}
+
 // repeat makes one repeat. Its directory stays only if it has shown something.
 func (r Repeater) repeat(ctx context.Context, d *Dir, t Tracked, signatures []string, run RepeatRun) (End, error) {
-	a, err := d.Begin(Attempt{Role: Repeat, Case: run.Case, Example: t.Example.ID, Sought: signatures}, "", run.Args)
+	a := Attempt{Role: Repeat, Case: run.Case, Example: t.Example.ID, Sought: signatures, ExampleHad: t.Example.Had}
+	a, err := d.Begin(a, "", run.Args)
 	if err == nil {
 		a, _, err = d.Run(ctx, a, run.Args, run.AtMost)
 	}
@@ -138,7 +148,7 @@ func (r Repeater) repeat(ctx context.Context, d *Dir, t Tracked, signatures []st
 		return End{}, err
 	}
 
-	result := "inconclusive: " + a.End.Why
+	result := "inconclusive: " + cmp.Or(a.End.Blind, a.End.Why)
 	switch {
 	case len(a.End.Violations) > 0:
 		result = "found " + prose.List(a.End.Signatures())

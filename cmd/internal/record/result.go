@@ -37,7 +37,7 @@ func (r Record) Result() Result {
 	tonight := newNight()
 	var jobs []Job
 	for _, j := range r.Jobs {
-		jobs = append(jobs, r.Background.Accepted.applyTo(j))
+		jobs = append(jobs, r.Background.acceptance().applyTo(j))
 		tonight.jobs[j.series()] = true
 	}
 
@@ -49,7 +49,7 @@ func (r Record) Result() Result {
 		if r.Merged {
 			result.Outcomes = append(result.Outcomes, g.missingShards()...)
 		}
-		result.addGroup(g, newSearches(g, r.Background.Accepted, tonight))
+		result.addGroup(g, newSearches(g, r.Background.acceptance(), tonight))
 	}
 	result.Name = strings.Join(names, "+")
 
@@ -77,10 +77,41 @@ func (r Record) Result() Result {
 			Name: "repeats of findings", Class: "repeats", Part: true, Status: reports.NotRun, Why: whyNotRun[Running],
 		})
 	}
+	result.Warnings = append(result.Warnings, r.outdated(result.Tracked)...)
 	result.Caveats = tonight.caveats.Caveats
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
 	return result
+}
+
+// outdated returns a warning for each signature of an earlier release that has matched a crash.
+func (r Record) outdated(tracked []Tracked) (warnings []string) {
+	formerly := map[string][]string{}
+	for _, j := range r.Jobs {
+		for _, a := range j.Attempts {
+			if a.End == nil {
+				continue
+			}
+			warnings = append(warnings, a.End.Outdated...)
+			for _, v := range a.End.Violations {
+				formerly[v.Signature] = append(formerly[v.Signature], v.Formerly...)
+			}
+		}
+	}
+	accepted := slices.Collect(maps.Keys(r.Background.Accepted))
+	for _, b := range r.Background.Limited {
+		accepted = append(accepted, b.Signatures...)
+	}
+	warnings = append(warnings, reports.Outdated(accepted, formerly)...)
+
+	for _, t := range tracked {
+		for _, former := range t.Replaces {
+			warning := fmt.Sprintf("the finding %s of an earlier release continues as %s", former, t.Signature)
+			warnings = append(warnings, warning)
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
 }
 
 // night returns a value that only records with the same jobs share.

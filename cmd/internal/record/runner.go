@@ -54,7 +54,7 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 	p := &progress{Runner: r, dir: d}
 	cases := d.job().cases()
 	var missing []int
-	for i, settled := range d.Nights.Accepted.applyTo(d.Job()).settled() {
+	for i, settled := range d.Nights.acceptance().applyTo(d.Job()).settled() {
 		if !settled {
 			missing = append(missing, i)
 		}
@@ -82,7 +82,7 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 			defer func() { <-slots }()
 			a, err := p.attempt(ctx, i)
 			if a.End != nil {
-				a.End = new(d.Nights.Accepted.apply(*a.End))
+				a.End = new(d.Nights.acceptance().apply(*a.End))
 				o = a.outcome(o)
 			}
 			p.publish()

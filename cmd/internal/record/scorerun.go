@@ -155,7 +155,7 @@ func scoreStatus(p score.Planned, end End, summary reports.Summary) score.Status
 		return score.Found
 	case end.Status == reports.Failed, p.Bug == "" && end.Exits != "":
 		return score.Alarm
-	case end.Status == reports.Passed && summary.Shortened == "":
+	case end.Status == reports.Passed && summary.CouldMiss("", &reports.Conditions{}) == nil:
 		return score.Passed
 	case summary.Missed && end.Exits == "":
 		return score.Missed

@@ -41,12 +41,13 @@ type Finding struct {
 // searches computes the part of a result that comes from the runs of a search and its shards, and from repeats.
 type searches struct {
 	plan     Plan
-	accepted Accepted
+	accepted acceptance
 	// tonight receives every attempt, with the end that counts.
 	tonight *night
 	// inBase has the signatures that the base has shown, at any time and in any shard.
 	inBase   map[string]bool
 	remarks  []Remark
+	rates    []rate
 	findings map[string]*Finding
 	// inconclusive has all runs that are unknown or have an error, and counted has those that are not forgiven.
 	inconclusive, counted []reports.Outcome
@@ -54,9 +55,9 @@ type searches struct {
 	tally                 Tally
 }
 
-func newSearches(g group, accepted Accepted, tonight *night) *searches {
+func newSearches(g group, accepted acceptance, tonight *night) *searches {
 	s := &searches{
-		plan: g.plan(), accepted: accepted, tonight: tonight,
+		plan: g.plan(), accepted: accepted, tonight: tonight, rates: ratesOf(slices.Concat(g...)),
 		inBase: map[string]bool{}, findings: map[string]*Finding{}, numbers: map[reports.Status]int{},
 	}
 	for _, j := range slices.Concat(g...) {
@@ -190,7 +191,7 @@ func (s *searches) addViolations(a Attempt) {
 			s.findings[v.Signature] = f
 			with = cmp.Or(with, v.Signature)
 		}
-		f.fails = f.fails || s.accepted[v.Signature] == "" || a.End.Excused == nil
+		f.fails = f.fails || s.accepted.reason(a.End.Server, v) == "" || a.End.Excused == nil
 		if replayed {
 			continue
 		}
@@ -221,6 +222,8 @@ func (s *searches) addTo(r *Result) {
 			r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
 		}
 	}
+
+	s.addRates(r)
 
 	examples := map[checking.Reason]int{}
 	for _, o := range s.counted {

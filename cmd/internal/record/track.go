@@ -7,12 +7,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // Background is what a job is told besides its plan.
 type Background struct {
 	Accepted Accepted `json:"accepted,omitempty"`
+	// Limited are accepted too, but only for their targets and versions.
+	Limited []history.KnownBug `json:"limited,omitempty"`
 	// Evidence is the directory of the remembered runs, relative to the record. It is empty if there is no memory.
 	Evidence string `json:"evidence,omitempty"`
 	// Findings are those of earlier nights.
@@ -25,6 +30,10 @@ type Background struct {
 type Tracked struct {
 	reports.SuiteFinding
 	Example Example `json:"example"`
+	// Formerly has the signatures that earlier releases gave it. Replaces has those under which the memory knew it, on
+	// the night that renames it.
+	Formerly []string `json:"formerly,omitempty"`
+	Replaces []string `json:"-"`
 	// Together has the other signatures that all its runs have had.
 	Together []string `json:"together,omitempty"`
 	// Repeats counts the conclusive repeats of the Example, and RepeatHits those that had the finding.
@@ -53,6 +62,8 @@ type Example struct {
 	Class string `json:"class"`
 	// Settings are its values of [RepeatedFlags].
 	Settings map[string]string `json:"settings,omitempty"`
+	// Had is what it had had when it showed the finding. A repeat needs the same. Earlier releases did not record it.
+	Had *reports.Conditions `json:"had,omitempty"`
 }
 
 // RepeatedFlags are the flags whose values a repeat takes from the memory: the seed, the load and the faults. None
@@ -64,6 +75,14 @@ var RepeatedFlags = []string{
 
 // Key identifies a finding.
 func (t Tracked) Key() string { return t.Target + " " + t.Signature }
+
+// NeedsRaceDetector reports whether the example had the race detector.
+func (t Tracked) NeedsRaceDetector() bool {
+	if t.Example.Had != nil {
+		return slices.Contains(t.Example.Had.Instruments, checking.RaceDetector)
+	}
+	return strings.Contains(t.First.Server+t.Last.Server, "+"+target.RaceEdition)
+}
 
 // TargetOf returns the name of a server without its version.
 func TargetOf(server string) string {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/shrink"
@@ -25,7 +24,7 @@ type Base struct {
 	Name string
 	// Pin replaces [Search].Pin in its runs.
 	Pin []string
-	// Prepare builds its server. It is called only after a finding.
+	// Prepare builds its server. It is called only after a finding, or after many tolerated ones.
 	Prepare func(context.Context) error
 	// Changed names the failpoints in the files that the change touches.
 	Changed []string
@@ -84,7 +83,7 @@ func (s *state) untried() (_ record.Attempt, signatures []string) {
 }
 
 // tryBase repeats a run with the server of the base, from its faults and from its seed, until the base has shown all
-// the signatures. It returns the number of tries that tested it.
+// the signatures. It returns the number of tries that could have shown them.
 func (s *state) tryBase(ctx context.Context, a record.Attempt, wanted []string) (tested int, err error) {
 	dir := filepath.Join(s.Out, a.Dir)
 	h, _, err := history.ReadDir(dir)
@@ -106,19 +105,25 @@ func (s *state) tryBase(ctx context.Context, a record.Attempt, wanted []string) 
 		shown := len(s.dir.Job().InBase())
 		return s.try(ctx, try, baseDir, args, func(record.End) bool { return len(s.dir.Job().InBase()) > shown })
 	}
+	summary, _ := reports.ReadSummary(dir) // without it, the replays are not shortened
 	shrinker.Ended = func(end child.Ended) {
-		verdict, _ := end.Says()
-		hadFaults := end.Summary != nil && end.Summary.Faults > 0
-		if hadFaults || verdict != checking.Unknown {
-			tested++ // a replay is unknown as soon as one of its faults has no effect
-		} else {
+		if end.Summary == nil {
 			trouble = end.Stderr
+			return
 		}
+		for _, signature := range wanted {
+			// A replay has only the last faults, on purpose, but it needs the same build and load.
+			gap := end.Summary.CouldMiss(signature, summary.Had.Until(0))
+			if gap != nil && !s.dir.Job().InBase()[signature] {
+				trouble = gap.Why
+				return
+			}
+		}
+		tested++
 	}
 
 	flags := s.flagsOf(a.Dir, test)
 	delete(flags, "fail-fast")
-	summary, _ := reports.ReadSummary(dir)                               // without it, the replays are not shortened
 	replays, _ := shrinker.Replays(flags, h, timeTo(wanted[0], summary)) // the seed remains
 	candidates := append(replays, flags)
 	missing := func(signature string) bool { return !s.dir.Job().InBase()[signature] }
@@ -131,4 +136,61 @@ func (s *state) tryBase(ctx context.Context, a record.Attempt, wanted []string) 
 		return 0, errors.New(strings.TrimSpace(trouble))
 	}
 	return tested, nil
+}
+
+// seeded is an attempt of the change, and its seed.
+type seeded struct {
+	number int
+	seed   uint64
+}
+
+// compareRates gives the base the seeds of this search, until no tolerated finding can be much rarer there. They keep
+// their order: choosing the runs that had a finding would make any base look better.
+func (s *state) compareRates(ctx context.Context) error {
+	if s.FailFast && s.dir.Result().Worst() == reports.Failed {
+		return nil
+	}
+	for i, run := range s.unpaired {
+		all, open := s.dir.Job().Tolerated()
+		if len(open) == 0 || ctx.Err() != nil {
+			return nil
+		}
+		s.say("trying the base %s with the seed of run %d, to compare how often it shows %s",
+			s.Base.Name, i+1, strings.Join(open, ", "))
+		if i == 0 {
+			if err := errors.Join(s.dir.Publish(), s.Base.Prepare(ctx)); err != nil {
+				return fmt.Errorf("compare tolerated findings with the base %s: %w", s.Base.Name, err)
+			}
+		}
+
+		if err := s.runTwin(ctx, run, all); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runTwin runs the base with the seed of a run. Its directory stays only if it has shown a further violation.
+func (s *state) runTwin(ctx context.Context, run seeded, sought []string) error {
+	if err := os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755); err != nil {
+		return err
+	}
+	args := slices.Concat(s.argsOf(run.seed), s.Base.Pin)
+	a, err := s.dir.Begin(record.Attempt{Role: record.OfBase, Twin: run.number, Sought: sought}, baseDir, args)
+	if err != nil {
+		return err
+	}
+	flag, err := s.copyLedger(a)
+	if err != nil {
+		return err
+	}
+
+	shown := len(s.dir.Job().InBase())
+	if a, _, err = s.dir.Run(ctx, a, append(args, flag), s.Longest); err != nil {
+		return err
+	}
+	if len(s.dir.Job().InBase()) == shown {
+		err = s.dir.Discard(a)
+	}
+	return errors.Join(err, s.save())
 }

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
@@ -36,6 +37,14 @@ func (s *state) updateLedger(result record.Result) {
 
 func addFindings(l *ledger.Ledger, findings []record.Finding) {
 	for _, f := range findings {
+		for _, former := range f.Formerly {
+			current := slices.ContainsFunc(findings, func(other record.Finding) bool { return other.Signature == former })
+			if old, ok := l.Findings[former]; ok && !current {
+				old.Replay = nil // it may show another crash with that message
+				delete(l.Findings, former)
+				l.AddFinding(f.Signature, old)
+			}
+		}
 		l.AddFinding(f.Signature, ledger.Finding{
 			First: f.First, Last: f.Last, Why: f.Why, Command: f.Attempt.Command, Dir: f.Attempt.Dir, With: f.With,
 		})

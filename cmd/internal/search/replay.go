@@ -47,7 +47,7 @@ func (s *state) queueReplay(run Run, h *history.History) {
 	if i < 0 || !ok || s.FailFast {
 		return
 	}
-	if !hasFix(all[i], all, test.KnownBugs) && !works(s.earlier[all[i]].Replay, serverOf(test)) {
+	if !hasFix(all[i], run.End.Violations, test.KnownBugs) && !works(s.earlier[all[i]].Replay, serverOf(test)) {
 		s.pending = append(s.pending, pendingReplay{all[i], run})
 	}
 }
@@ -200,11 +200,11 @@ func timeTo(signature string, s reports.Summary) time.Duration {
 
 // hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a
 // bug has more symptoms than its entry lists.
-func hasFix(signature string, ofRun []string, bugs []history.KnownBug) bool {
+func hasFix(signature string, ofRun []record.Violation, bugs []history.KnownBug) bool {
 	checker, _, _ := strings.Cut(signature, "/")
-	return slices.ContainsFunc(ofRun, func(other string) bool {
-		return strings.HasPrefix(other, checker+"/") &&
-			slices.ContainsFunc(bugs, func(b history.KnownBug) bool { return b.FixedIn != "" && b.Causes(other) })
+	return slices.ContainsFunc(ofRun, func(other record.Violation) bool {
+		fixed := func(b history.KnownBug) bool { return b.FixedIn != "" && slices.ContainsFunc(other.Names(), b.Causes) }
+		return strings.HasPrefix(other.Signature, checker+"/") && slices.ContainsFunc(bugs, fixed)
 	})
 }
 

@@ -117,6 +117,10 @@ type state struct {
 	running, replaying time.Duration
 	// pending has the findings that wait for their replay, the oldest first.
 	pending []pendingReplay
+	// unpaired has the runs whose seeds the base has not had yet.
+	unpaired []seeded
+	// mostEpisodes has the most episodes of each tolerated finding in one run.
+	mostEpisodes map[string]int
 }
 
 // ErrDirectory wraps the reasons why a search cannot use its directory or its ledger.
@@ -144,6 +148,7 @@ func (s *state) search(ctx context.Context) (err error) {
 		}
 	}
 	s.began = time.Now()
+	s.mostEpisodes = map[string]int{}
 	if s.Repeater != nil {
 		if err := s.Repeater.Run(ctx, s.dir); err != nil {
 			return err
@@ -170,7 +175,10 @@ func (s *state) search(ctx context.Context) (err error) {
 			break
 		}
 	}
-	return s.replayPending(ctx, true)
+	if err := s.replayPending(ctx, true); err != nil {
+		return err
+	}
+	return s.compareRates(ctx)
 }
 
 func (s *state) elapsed() time.Duration { return time.Since(s.began) }
@@ -211,7 +219,8 @@ func (s *state) step(ctx context.Context) (run Run, err error) {
 	}
 
 	example := s.isExample(run.End)
-	if !s.isFirst(*a.End) && !example {
+	worst := s.isWorst(*a.End)
+	if !s.isFirst(*a.End) && !example && !worst {
 		err = s.dir.Discard(a)
 	}
 	return run, errors.Join(err, s.save())
@@ -224,22 +233,31 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 		return a, nil, err
 	}
 	args = s.argsOf(seed)
-	if s.this.Runs()%raceOneIn == raceOneIn-1 {
+	race := s.this.Runs()%raceOneIn == raceOneIn-1 && s.raceArgs != nil
+	if race {
 		args = append(args, s.raceArgs...)
 	}
 	a = record.Attempt{Role: record.OfSearch, Command: child.CommandLine(args)}
 	if a, err = s.dir.Begin(a, "", slices.Concat(args, s.Pin)); err != nil {
 		return a, nil, err
 	}
+	if s.Base != nil && !race {
+		s.unpaired = append(s.unpaired, seeded{a.Number, seed})
+	}
 
-	// The ledger changes, so each run gets a copy of its own.
+	flag, err := s.copyLedger(a)
+	return a, append(args, flag), err
+}
+
+// copyLedger gives an attempt a copy of its own, because the ledger changes. It returns the flag that names it.
+func (s *state) copyLedger(a record.Attempt) (flag string, err error) {
 	tried := ledger.New(s.ledger.Target)
 	tried.Inside = s.ledger.Inside
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
 	}
 	input := filepath.Join(s.Out, a.Dir, ledger.InputFile)
-	return a, append(args, "--ledger="+input), s.System.Replace(input, tried.Encode)
+	return "--ledger=" + input, s.System.Replace(input, tried.Encode)
 }
 
 // isFirst notes the signatures of a run, and reports whether this search had no run with one of them.
@@ -249,6 +267,16 @@ func (s *state) isFirst(end record.End) (first bool) {
 		s.seen[signature] = true
 	}
 	return first
+}
+
+// isWorst reports whether a run has more episodes of a tolerated finding than any before it. It is the evidence if the
+// base turns out to have fewer.
+func (s *state) isWorst(end record.End) (worst bool) {
+	for signature, count := range end.Counts {
+		worst = worst || count.Episodes > s.mostEpisodes[signature]
+		s.mostEpisodes[signature] = max(count.Episodes, s.mostEpisodes[signature])
+	}
+	return worst && s.Base != nil
 }
 
 // isExample counts an inconclusive run, and reports whether it is one of the first few with its reason.
@@ -265,7 +293,8 @@ func (s *state) isExample(end record.End) bool {
 
 func (s *state) argsOf(seed uint64) []string {
 	args := append(slices.Clone(s.Args), "--seed="+strconv.FormatUint(seed, 10))
-	if s.FailFast && s.Base == nil && len(s.Nights.Accepted) == 0 { // an excused bug must not cut the runs short
+	excuses := s.Base != nil || len(s.Nights.Accepted)+len(s.Nights.Limited) > 0
+	if s.FailFast && !excuses { // an excused bug must not cut the runs short
 		args = append(args, "--fail-fast")
 	}
 	return args
@@ -274,7 +303,7 @@ func (s *state) argsOf(seed uint64) []string {
 // learn enters a run into the ledger, plans the replay of its finding, and completes its description.
 func (s *state) learn(run *Run) {
 	for _, v := range run.End.Violations {
-		if _, known := s.earlier[v.Signature]; !known && !s.seen[v.Signature] {
+		if !s.seen[v.Signature] && !s.isInLedger(v) {
 			run.New = append(run.New, v)
 		}
 	}
@@ -299,6 +328,15 @@ func (s *state) learn(run *Run) {
 	run.Number = s.this.Runs()
 	run.Elapsed = s.elapsed()
 	run.Totals = s.ledger.Totals()
+}
+
+// isInLedger reports whether an earlier search has had a violation. A former signature stands for only one crash.
+func (s *state) isInLedger(v record.Violation) bool {
+	_, known := s.earlier[v.Signature]
+	return known || slices.ContainsFunc(v.Formerly, func(former string) bool {
+		_, unclaimed := s.ledger.Findings[former]
+		return unclaimed
+	})
 }
 
 func (s *state) say(format string, args ...any) {

@@ -519,3 +519,78 @@ func TestAnAvoidedBugOfTheBaseExcusesNothing(t *testing.T) {
 	override(s, "--pin=base", "log/avoided")
 	require.Equal(t, []string{"runs passed", "log/avoided failed"}, statuses(finish(t, s)))
 }
+
+func TestToleratedFindingsAreComparedWithTheBase(t *testing.T) {
+	const rose = recordtest.Tolerated + " (tolerated) "
+	episodes := func(counts ...int) (runs []recordtest.Run) {
+		for _, n := range counts {
+			runs = append(runs, recordtest.Run{Episodes: n})
+		}
+		return runs
+	}
+	excess := recordtest.Run{Episodes: 3, Reason: checking.TooFrequent}
+	for name, c := range map[string]struct {
+		change, base []recordtest.Run
+		want         []string
+		says         string
+	}{
+		"a rise": {
+			episodes(8, 7, 9), episodes(1, 0, 0), []string{"runs passed", rose + "failed"},
+			"72 times in 24 episodes during 3m0s of load (8.0 episodes a minute); with the same seeds, the base showed it 3",
+		},
+		"too few to tell":   {episodes(2, 0, 1), nil, []string{"runs passed"}, ""},
+		"only the base":     {episodes(0, 0, 0), nil, []string{"runs passed"}, ""},
+		"the same rate":     {episodes(7, 9, 8, 8, 7, 9), episodes(8, 7, 9), []string{"runs passed"}, ""},
+		"an untested base":  {episodes(9, 9), []recordtest.Run{{CannotStart: true}, {Reason: checking.NotServing}}, []string{"runs passed", rose + "unknown"}, "could have missed it"},
+		"both are frequent": {[]recordtest.Run{{}, excess}, []recordtest.Run{{}, excess}, []string{"runs passed", "unknown run 1 unknown"}, "no significant rise"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := withBase(scripted(t.TempDir(), repeat("valid", len(c.change))...), nil)
+			left := slices.Concat(c.change, c.base)
+			systemOf(s).Next = func([]string) (run recordtest.Run) {
+				require.NotEmpty(t, left, "too many runs")
+				run, left = left[0], left[1:]
+				return run
+			}
+			result := finish(t, s)
+			require.Equal(t, c.want, statuses(result))
+			require.Empty(t, left)
+			for _, o := range result.Outcomes[1:] {
+				require.FileExists(t, filepath.Join(s.Out, o.Dir, ledger.InputFile), "its command names it")
+			}
+			require.Contains(t, fmt.Sprint(result.Outcomes, result.Warnings), c.says)
+			for i := range c.base {
+				require.Equal(t, systemOf(s).Calls[i][0], systemOf(s).Calls[len(c.change)+i][0], "the seeds")
+			}
+			require.Equal(t, c.want, statuses(merge(t, t.TempDir(), s.Out)))
+		})
+	}
+}
+
+func TestCrashesWithOneFormerSignatureAreDistinct(t *testing.T) {
+	crashes := func(s Search) {
+		systemOf(s).Next = func(args []string) recordtest.Run {
+			if slices.Contains(args, "--pin=base") {
+				return recordtest.Run{Signatures: []string{"log/here"}, Formerly: "log/nil"}
+			}
+			return recordtest.Run{Signatures: []string{"log/here", "log/there"}, Formerly: "log/nil"}
+		}
+	}
+	s := withBase(scripted(t.TempDir(), "valid"), nil)
+	s.FailFast = true
+	crashes(s)
+	require.Equal(t, []string{"runs passed", "log/there failed"}, statuses(finish(t, s)))
+
+	s = scripted(t.TempDir(), "valid")
+	s.FailFast = true
+	crashes(s)
+	first := time.Unix(1, 0).UTC()
+	s.Earlier = ledger.New("raft")
+	s.Earlier.Findings["log/nil"] = ledger.Finding{First: first, Last: first}
+	finish(t, s)
+	l, err := ledger.Read(s.Out)
+	require.NoError(t, err)
+	require.Len(t, l.Findings, 2)
+	require.Equal(t, first, l.Findings["log/here"].First)
+	require.True(t, l.Findings["log/there"].First.After(first))
+}

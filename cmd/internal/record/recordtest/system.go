@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder"
@@ -28,9 +29,17 @@ type Run struct {
 	Signatures, Behind []string
 	// Reason makes it unknown, if it has no signature that is not accepted.
 	Reason checking.Reason
+	// Formerly is the signature that an earlier release gave each of them.
+	Formerly string
+	// Faults are the families of its faults, and Episodes counts those of the tolerated finding [Tolerated].
+	Faults   []string
+	Episodes int
 	// CannotStart ends it before it writes anything, and Dies after it has written its history.
 	CannotStart, Dies bool
 }
+
+// Tolerated is the signature of a known bug.
+const Tolerated = "log/known"
 
 // System is a [record.System] that starts no process and syncs no file. It is not safe for concurrent use.
 type System struct {
@@ -151,8 +160,20 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 		s.Complete = []string{"log"}
 	}
 
+	s.Had = &reports.Conditions{Load: time.Minute, Faults: map[string]time.Duration{}}
+	for _, family := range r.Faults {
+		s.Had.Faults[family] = 0
+	}
+	if r.Episodes > 0 {
+		s.Tolerated = []string{Tolerated}
+		s.Counts = map[string]int{Tolerated: 3 * r.Episodes}
+		s.Episodes = map[string]int{Tolerated: r.Episodes}
+	}
+
 	var findings []checking.Finding
+	s.Formerly = map[string][]string{}
 	for _, signature := range s.Signatures {
+		s.Formerly[signature] = strings.Fields(r.Formerly)
 		anomaly := checking.Anomaly{Why: "<b>" + signature + "</b> happened."}
 		findings = append(findings, checking.Finding{Signature: signature, Anomaly: anomaly})
 	}

@@ -1,0 +1,98 @@
+package reports
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func TestCouldMiss(t *testing.T) {
+	const (
+		race     = "log/panic/warning-data-race/f-and-g"
+		unsynced = "wire/unsynced-acknowledgement/entry"
+		crash    = "log/panic/x"
+	)
+	etcd := history.Test{Target: "etcd@v3.7.5", Workload: "kv"}
+	noDisks := history.Test{RuledOut: []history.RuledOut{{Faults: "disk faults"}}}
+	avoiding := history.Test{KnownBugs: []history.KnownBug{{Ref: "#1", Avoided: "pauses", Signatures: []string{crash}}}}
+
+	for _, tt := range []struct {
+		signature string
+		test      history.Test
+		tap       history.Tap
+		excuse    string
+		example   *Conditions
+		why       string
+	}{
+		{signature: crash, test: etcd},
+		{signature: "bank/wrong-total", why: "no checker bank"},
+		{signature: race, test: etcd, why: "race detector"},
+		{signature: race, test: history.Test{Target: "etcd@v3.7.5+race"}},
+		{signature: race, test: history.Test{RaceDetector: true}},
+		{signature: unsynced, why: "no syncs"},
+		{signature: unsynced, tap: history.Tap{Syncs: true, NoSync: true}, why: "no syncs"},
+		{signature: unsynced, tap: history.Tap{Syncs: true}},
+		{signature: "wire/missing-quorum/commit", excuse: "unknown-voters", why: "unknown-voters"},
+		{signature: "wire/double-leader", excuse: "unknown-voters"},
+		{signature: crash, test: noDisks, why: "disk faults were ruled out"},
+		{signature: crash, test: noDisks, example: &Conditions{}},
+		{signature: crash, example: &Conditions{Faults: map[string]time.Duration{"kill": 1}}, why: "fault kill"},
+		{signature: crash, example: (&Conditions{Faults: map[string]time.Duration{"kill": 2}}).Until(1)},
+		{signature: crash, test: etcd, example: &Conditions{Workloads: []string{"kv", "lease"}}, why: "workload lease"},
+		{signature: crash, example: &Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}, why: "race"},
+		{signature: crash, test: avoiding, why: "trigger of #1"},
+		{signature: "log/panic/y", test: avoiding},
+		{signature: "log/panic/y", test: avoiding, example: &Conditions{Triggered: []string{"#1"}}, why: "trigger of #1"},
+		{signature: crash, test: avoiding, example: &Conditions{Avoided: map[string][]string{"#1": {crash}}}},
+	} {
+		run := Run{History: &history.History{}}
+		note := func(f string, value any) {
+			text, err := json.Marshal(value)
+			require.NoError(t, err)
+			e := history.Event{Index: run.History.Len(), Process: history.Controller, Kind: history.Note, F: f, Value: text}
+			require.NoError(t, run.History.Append(e))
+		}
+		tt.test.Version = 1
+		note(history.FTest, tt.test)
+		note(history.FTap, tt.tap)
+		for _, name := range []string{"log", "wire"} {
+			run.Results = append(run.Results, checking.Result{
+				Checker: name, Verdict: checking.Valid, Needs: checkers.Default()[name].Facts.Needs,
+				Tally: &checking.Tally{Checked: 9, Excused: map[string]int{tt.excuse: 1}},
+			})
+		}
+
+		gap := run.Summarize().CouldMiss(tt.signature, tt.example)
+		if tt.why == "" {
+			require.Nil(t, gap, "%+v", tt)
+		} else {
+			require.NotNil(t, gap, "%+v", tt)
+			require.Contains(t, gap.Why, tt.why)
+		}
+	}
+}
+
+func TestASummaryOfAnEarlierReleaseHadNoInstruments(t *testing.T) {
+	s := Summary{Verdict: checking.Valid, Target: "etcd@v3.7.5", Complete: []string{"log", "wire"}}
+	require.Nil(t, s.CouldMiss("wire/double-leader", nil))
+	require.NotNil(t, s.CouldMiss("wire/unsynced-acknowledgement/vote", nil))
+	require.NotNil(t, s.CouldMiss("log/panic/warning-data-race", nil))
+}
+
+func TestNeedsNameRealSignatures(t *testing.T) {
+	all := checkers.Default()
+	for name, entry := range all {
+		for _, need := range entry.Facts.Needs {
+			_, err := all.CheckSignature(need.Signature)
+			require.NoError(t, err)
+			require.True(t, strings.HasPrefix(need.Signature, name+"/"), need.Signature)
+		}
+	}
+}
