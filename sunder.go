@@ -77,10 +77,13 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	if model != "" && t.About.Promise != "" {
 		t.About.Promise = model
 	}
+	t.FailOnBugs = slices.Concat(t.FailOnBugs, r.Options.FailOnBugs)
 	t.About.KnownBugs = slices.Concat(t.About.KnownBugs, r.Options.Accepted) // likewise
+	for i, b := range t.About.KnownBugs {
+		t.About.KnownBugs[i].Tolerated = b.Tolerated && !slices.Contains(t.FailOnBugs, b.Name())
+	}
 	t.About.Thresholds = slices.Concat(t.About.Thresholds, r.Options.Thresholds)
 	t.FailOnKnownBugs = t.FailOnKnownBugs || r.Options.FailOnKnownBugs
-	t.FailOnBugs = slices.Concat(t.FailOnBugs, r.Options.FailOnBugs)
 	t.MemoryLimit = cmp.Or(t.MemoryLimit, r.memoryLimit())
 	stop := func() {}
 	if t.Judge == nil {

@@ -143,3 +143,14 @@ func TestABugThatSeemsFixed(t *testing.T) {
 	r.Tolerated = []checking.Finding{{Signature: signature, Known: &bug}}
 	require.Equal(t, []string{"tolerated db#1 (it sorts late)"}, KnownBugs(h, []checking.Result{r}))
 }
+
+func TestASampleOfCrashesCannotMeetABound(t *testing.T) {
+	for bound, want := range map[history.Bound]checking.Verdict{"": checking.Valid, "25": checking.Unknown} {
+		bug := history.KnownBug{Signatures: []string{"log/panic/panic-oh"}, AtMost: bound, Tolerated: true}
+		h := historyWithAlarms(t, []history.KnownBug{bug}, "panic: oh")
+		checktest.AddNote(t, h, 2, history.Observer, history.FGap, "n1", history.Gap{In: history.GapInAlarms, Why: "sampled", Expected: true})
+		results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{})
+		require.NoError(t, err)
+		require.Equal(t, want, results[0].Verdict, results[0].Why)
+	}
+}

@@ -171,6 +171,8 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	})()
 	defer r.guard.Background("the judge", func(ctx context.Context) { r.status.recordFindings(ctx, endLoad) })()
 
+	defer r.observer.EndAlarms()
+
 	stopTap := func() {}
 	defer func() { stopTap() }()
 	r.cluster.OnPlanned = func() { stopTap = observe.StartTap(r.cluster, r.started, r.record, r.events, r.guard) }

@@ -27,6 +27,8 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 	t.noteLibraries(slices.Concat(bugs, t.About.KnownBugs))
 
 	for _, listed := range bugs {
+		listed.ID = listed.Name()
+		listed.Ref = cmp.Or(listed.Ref, listed.ID)
 		b, affected := listed.In(versions)
 		if b.Library != "" {
 			b, affected = listed.For(t.About)
@@ -34,8 +36,6 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 		if !affected {
 			continue
 		}
-		b.ID = b.Name()
-		b.Ref = cmp.Or(b.Ref, b.ID)
 
 		mustFail := t.FailOnKnownBugs || slices.Contains(t.FailOnBugs, b.ID)
 		if !mustFail && (b.FixedIn == "" || t.About.Bug != "") {

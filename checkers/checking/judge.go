@@ -66,7 +66,7 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 	if rest.Tally != nil {
 		rest.Tally = new(rest.Tally.tolerating(tolerated))
 	}
-	if why := excess(tolerated, rest.Tally, h.End()); why != "" {
+	if why := excess(h, tolerated, rest.Tally); why != "" {
 		rest.Verdict = Unknown
 		rest.Reason = TooFrequent
 		rest.Why = why

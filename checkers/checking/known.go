@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
@@ -84,7 +83,7 @@ func (k knownBugs) holds(p history.Precondition, f Finding) bool {
 }
 
 // excess says which tolerated bug a checker has found more often than the bug's bound allows, or returns "".
-func excess(tolerated []Finding, tally *Tally, length time.Duration) string {
+func excess(h *history.History, tolerated []Finding, tally *Tally) string {
 	items := *cmp.Or(tally, &Tally{Unit: "item"})
 	counts := map[*history.KnownBug]int{}
 	for _, f := range tolerated {
@@ -92,7 +91,7 @@ func excess(tolerated []Finding, tally *Tally, length time.Duration) string {
 	}
 
 	for _, f := range tolerated {
-		limit, err := f.Known.AtMost.Limit(items.total(), length)
+		limit, err := f.Known.AtMost.Limit(items.total(), h.End())
 		if err != nil {
 			return fmt.Sprintf("the bound of %s cannot be read: %v", prose.Printable(f.Known.String()), err)
 		}
@@ -103,8 +102,21 @@ func excess(tolerated []Finding, tally *Tally, length time.Duration) string {
 			return fmt.Sprintf("%s showed %s in %s, but at most %d are tolerated; another bug may hide behind it",
 				prose.Printable(f.Known.String()), prose.Count(n, "time"), prose.Count(items.total(), items.Unit), limit)
 		}
+		if f.Known.AtMost != "" && f.Anomaly.Name == Panic && sampled(h, f) {
+			return fmt.Sprintf("%s has a bound, but its node logged too many alarms to count them",
+				prose.Printable(f.Known.String()))
+		}
 	}
 	return ""
+}
+
+// sampled reports whether the history lacks some alarms of a node that has a finding.
+func sampled(h *history.History, f Finding) bool {
+	all := append([]occurrence{f.occurrence()}, f.others...)
+	return slices.ContainsFunc(h.Notes().Gaps, func(g history.Said[history.Gap]) bool {
+		ofNode := func(o occurrence) bool { return o.node == g.Node }
+		return g.What.In == history.GapInAlarms && slices.ContainsFunc(all, ofNode)
+	})
 }
 
 // tolerating moves an item from the checked ones to the excused ones for each tolerated violation.

@@ -135,7 +135,7 @@ func (b KnownBug) For(t Test) (_ KnownBug, affected bool) {
 	}
 
 	version, known := t.Libraries[b.Library]
-	if known && version == "" {
+	if assumed := !known && b.Ref != ""; version == "" && !assumed { // a user's condition must be seen to hold
 		return b, false
 	}
 	return b.In([]string{version})

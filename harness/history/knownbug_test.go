@@ -46,7 +46,8 @@ func TestKnownBugFor(t *testing.T) {
 		"a later library":        {inLibrary, with("v1.7.3"), true, "v1.7.3"},
 		"a fixed library":        {inLibrary, with("v1.8.0"), false, ""},
 		"a fork of the library":  {KnownBug{Library: library}, with(""), false, ""},
-		"an unknown library":     {KnownBug{Library: library}, Test{}, true, ""},
+		"an unknown library":     {KnownBug{Ref: "raft#1", Library: library}, Test{}, true, ""},
+		"the same, if accepted":  {KnownBug{Library: library}, Test{}, false, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, affected := tt.bug.For(tt.test)

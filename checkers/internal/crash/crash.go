@@ -34,7 +34,7 @@ func All(notes *history.Notes) (all []Crash) {
 		switch {
 		case ok && all[i].What.What == dataRace && isRaceSummary(a.What):
 			all[i].Said = a // it says more
-		case ok && all[i].echoedBy(a) && sameProcess(notes, all[i].Said, a.Index, a.At):
+		case ok && all[i].echoedBy(a, stack) && sameProcess(notes, all[i].Said, a.Index, a.At):
 			all[i].Echoes = append(all[i].Echoes, a)
 			if all[i].Stack.Frames == nil {
 				all[i].Stack = stack
@@ -60,29 +60,37 @@ var (
 	panicNoise = regexp.MustCompile(`^panic: | \[recovered.*\]$`)
 )
 
-// unmappedFault begins the line that precedes Go's "fatal error: fault".
-const unmappedFault = "unexpected fault address "
+const (
+	// unmappedFault begins the line that precedes Go's "fatal error: fault".
+	unmappedFault = "unexpected fault address "
+	// recoveredPanic is in the line with which Go's HTTP server reports a panic of a handler.
+	recoveredPanic = "panic serving "
+)
 
-// echoedBy reports whether a node's next alarm has the same message in another form.
-func (c Crash) echoedBy(next history.Said[history.Alarm]) bool {
-	if c.ends() || next.At > c.At+exitDelay {
+// echoedBy reports whether a node's next alarm, with its stack, is the same crash in another form.
+func (c Crash) echoedBy(next history.Said[history.Alarm], stack history.Backtrace) bool {
+	first, second := c.What.Line, next.What.Line
+	elsewhere := c.Stack.Frames != nil && stack.Frames != nil && c.Stack.Frames[0] != stack.Frames[0]
+	whole := strings.HasPrefix(first, rustPanic) || strings.Contains(first, recoveredPanic)
+	switch {
+	case elsewhere || whole || next.At > c.At+exitDelay:
+		return false
+	case strings.HasPrefix(first, unmappedFault):
+		return final.MatchString(second)
+	case c.ends(): // several threads can throw the same error before the runtime prints the stack
+		return first == second && strings.HasPrefix(first, "fatal error: ") && c.Stack.Frames == nil
+	case Gist(first) == Gist(second): // it has happened again
 		return false
 	}
-	if strings.HasPrefix(c.What.Line, unmappedFault) {
-		return final.MatchString(next.What.Line)
-	}
-	if Gist(c.What.Line) == Gist(next.What.Line) { // it has happened again
-		return false
-	}
-	return mentions(next.What.Line, c.What.Line) || mentions(c.What.Line, next.What.Line)
+	return mentions(second, first) || mentions(first, second)
 }
 
 // mentions reports whether a line has the start of another line's message. Either may be clipped.
 func mentions(line, other string) bool {
-	const enough = 40
+	const enough = 120
 	text := panicNoise.ReplaceAllString(message(other), "")
-	text, _, _ = strings.Cut(text, `"`) // JSON escapes it
-	return text != "" && strings.Contains(line, text[:min(len(text), enough)])
+	text = text[:min(strings.IndexAny(text+`"`, `"\…`), enough)] // JSON escapes a quote
+	return text != "" && strings.Contains(line, text)
 }
 
 // sameProcess reports whether the process of an alarm can still have run at a later event.
@@ -116,7 +124,9 @@ func (c Crash) Pending(notes *history.Notes, now time.Duration) bool {
 	exited := slices.ContainsFunc(notes.Exits, func(e history.Said[history.Exit]) bool {
 		return e.Node == c.Node && e.Index > c.Index
 	})
-	return c.stops() && !exited && now < c.At+exitDelay
+	// Only a later line ends the report of a Rust panic, and its first line does not even have the message.
+	open := strings.HasPrefix(c.What.Line, rustPanic) && c.Stack.Frames == nil
+	return c.stops() && !exited && (open || now < c.At+exitDelay)
 }
 
 // backtrace matches the lines that end the report of a Rust panic.

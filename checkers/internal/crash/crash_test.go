@@ -80,6 +80,9 @@ func TestEchoesAreOneCrash(t *testing.T) {
 		{[]string{first, "panic: " + nilDereference}, 2},
 		{[]string{first, printed, first, printed}, 2},
 		{[]string{serving, serving}, 2},
+		{[]string{serving + " " + nilDereference, "panic: " + nilDereference}, 2},
+		{[]string{"thread 'w' panicked at a.rs:1:2:", "thread 'w' panicked at b.rs:1:2:"}, 2},
+		{[]string{"fatal error: concurrent map writes", "fatal error: concurrent map writes"}, 1},
 	} {
 		require.Len(t, All(logged(tt.lines...)), tt.crashes, tt.lines)
 	}
@@ -89,6 +92,9 @@ func TestEchoesAreOneCrash(t *testing.T) {
 	c := All(notes)[0]
 	require.Equal(t, "failed-to-open-the-backend/db-open", c.Variant())
 	require.Equal(t, []string{"failed-to-open-the-backend", "panic-failed-to-open-the-backend-recovered"}, c.FormerVariants())
+
+	notes.Backtraces[0] = history.Backtrace{Frames: []string{"db.reopen"}}
+	require.Len(t, All(notes), 2, "the places differ")
 }
 
 func TestCause(t *testing.T) {

@@ -116,7 +116,7 @@ func (c Crash) kind() string {
 	}
 
 	text := c.text()
-	if _, value, ok := strings.Cut(text, "panic serving "); ok { // the client's address comes first
+	if _, value, ok := strings.Cut(text, recoveredPanic); ok { // the client's address comes first
 		_, text, _ = strings.Cut(value, " ")
 	}
 	text = panicNoise.ReplaceAllString(text, "")

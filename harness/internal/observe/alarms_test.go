@@ -20,6 +20,7 @@ func TestTheHistoryKeepsTheTopOfAStack(t *testing.T) {
 		"its last line":   func(_ *Observer, log io.Writer) { fmt.Fprintln(log, "created by main.main in goroutine 1") },
 		"another alarm":   func(_ *Observer, log io.Writer) { fmt.Fprintln(log, "panic: again") },
 		"an exit":         func(o *Observer, _ io.Writer) { o.Exited("n1") },
+		"the run's end":   func(o *Observer, _ io.Writer) { o.EndAlarms() },
 		"the next launch": func(_ *Observer, log io.Writer) { log.(*nodelog.Tap).Reset() },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,4 +49,20 @@ func TestAnExceptionIsAnAlarmOnlyIfItEndsTheProcess(t *testing.T) {
 			require.Len(t, h.Notes().Backtraces, alarms)
 		})
 	}
+}
+
+func TestRepeatsInOnePlaceHideNoCrashInAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const report = "http: panic serving 127.0.0.1:1: oh\ngoroutine 1 [running]:\nmain.%s()\ncreated by main.main\n"
+		record, h := recording(t)
+		log := NewObserver(nil, record, NewEvents(), &panics.Guard{}).Tap("n1", io.Discard)
+		for range 100 {
+			fmt.Fprintf(log, report, "stats")
+		}
+		fmt.Fprintf(log, report, "put")
+
+		notes := h.Notes()
+		require.Less(t, len(notes.Alarms), 50)
+		require.Equal(t, []string{"main.put"}, notes.Backtraces[notes.Alarms[len(notes.Alarms)-1].Index].Frames)
+	})
 }

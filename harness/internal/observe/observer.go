@@ -283,12 +283,15 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 
 // gap records a gap in a node's log or alarms, once for each cause.
 func (o *Observer) gap(node string, gap history.Gap) {
-	o.update(node, func(n *observedNode) {
-		if !o.retired.Load() && !slices.Contains(n.gaps, gap) {
-			n.gaps = append(n.gaps, gap)
-			o.record.Observed(node, history.FGap, Encode(gap))
-		}
-	})
+	o.update(node, func(n *observedNode) { o.noteGap(node, n, gap) })
+}
+
+// noteGap is like gap, for a caller that holds mu.
+func (o *Observer) noteGap(node string, n *observedNode, gap history.Gap) {
+	if !o.retired.Load() && !slices.Contains(n.gaps, gap) {
+		n.gaps = append(n.gaps, gap)
+		o.record.Observed(node, history.FGap, Encode(gap))
+	}
 }
 
 // alias records the name under which a node appears in logs, if it has changed.

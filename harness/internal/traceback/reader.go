@@ -18,78 +18,117 @@ const (
 	maxStrayLines = 10
 )
 
-// reportLine matches the lines that can continue a report.
-var reportLine = regexp.MustCompile(`^(\s|$|goroutine \d|\[signal |created by |note: |stack backtrace:|` +
-	javaCause + `)|` + goCall.String())
-
-// A Reader collects the reports in the output of one process. The zero value has read nothing.
-type Reader struct {
-	lines []string // of the open report, if any
+// A report is the lines that a program has printed about one crash. It is open unless it is empty.
+type report struct {
+	lines []string
 	stray int
-	// uncaught says that the report is of an exception. A program may print one and go on, so it is a crash only if the
-	// process then exits.
-	uncaught bool
 }
 
-// Begin opens the report of a crash that a line announces.
-func (r *Reader) Begin(line []byte) { *r = Reader{lines: []string{string(line)}} }
-
-// Add reads any other line, and reports whether it has completed the report of an announced crash.
-func (r *Reader) Add(line []byte) (complete bool) {
-	line = bytes.TrimSuffix(line, []byte("\r"))
-	announced := r.lines != nil && !r.uncaught
-	if !announced && (bytes.HasSuffix(line, []byte(pythonHeader)) || bytes.HasPrefix(line, []byte(javaHeader))) {
-		*r = Reader{lines: []string{string(line)}, uncaught: true}
-		return false
-	}
-	if r.lines == nil {
-		return false
-	}
-
+func (r *report) add(line []byte) {
 	if len(r.lines) == maxLines {
 		r.lines = append(r.lines[:maxLines/2], r.lines[maxLines/2+1:]...)
 	}
 	r.lines = append(r.lines, foreign.ClipLogLine(string(line), maxLine))
-	if !reportLine.Match(line) {
-		r.stray++
-	}
-
-	over := r.stray > maxStrayLines
-	if over && r.uncaught {
-		*r = Reader{}
-	}
-	isLast := bytes.HasPrefix(line, []byte("created by ")) || bytes.HasPrefix(line, []byte("note: "))
-	return announced && (over || isLast)
 }
 
-// Announced closes the report of an announced crash, and returns its stack. That is empty if no such report is open.
-func (r *Reader) Announced() Stack {
-	if r.lines == nil || r.uncaught {
+// A Reader collects the stack that follows a line that announces a crash. The zero value expects none.
+type Reader struct{ report }
+
+// stackLine matches the lines that can continue such a report.
+var stackLine = regexp.MustCompile(
+	`^(\s|$|goroutine \d|\[signal |created by |note: |stack backtrace:)|` + goCall.String())
+
+// Begin opens a report.
+func (r *Reader) Begin(line []byte) { r.report = report{lines: []string{string(line)}} }
+
+// Add reads the next line, and reports whether it has completed a report.
+func (r *Reader) Add(line []byte) (complete bool) {
+	if r.lines == nil {
+		return false
+	}
+	line = bytes.TrimSuffix(line, []byte("\r"))
+	r.add(line)
+	if !stackLine.Match(line) {
+		r.stray++
+	}
+	isLast := bytes.HasPrefix(line, []byte("created by ")) || bytes.HasPrefix(line, []byte("note: "))
+	return isLast || r.stray > maxStrayLines
+}
+
+// End closes the open report, and returns its stack. That is empty if there is none.
+func (r *Reader) End() Stack {
+	if r.lines == nil {
 		return Stack{}
 	}
-	defer func() { *r = Reader{} }()
+	defer func() { r.report = report{} }()
 	return Parse(r.lines)
 }
 
-// Uncaught returns the exception with which the output ends: the line that names it, and its stack. The line is empty
-// if there is none.
-func (r *Reader) Uncaught() (exception string, s Stack) {
-	if !r.uncaught {
-		return "", Stack{}
-	}
-	if thread, ok := strings.CutPrefix(r.lines[0], javaHeader); ok {
-		_, exception, _ = strings.Cut(thread, `" `)
-		return exception, Parse(r.lines)
-	}
-	for _, line := range r.lines[1:] {
-		if pythonException.MatchString(line) {
-			return line, Parse(r.lines)
-		}
-	}
-	return "", Stack{}
+// Exceptions follows the exceptions that a Python or Java program prints. A program may print one and go on, so an
+// exception is a crash only if the output ends with it. The zero value has read nothing.
+type Exceptions struct {
+	report
+	// name is the line that names the exception, and is empty while that is still to come.
+	name string
+	// passed says that the program has logged something else since.
+	passed bool
+	// chained says that the next traceback is of an exception that this one has led to. ignored says that it is of one
+	// that Python has ignored, as in a destructor.
+	chained, ignored bool
 }
 
-// InException reports whether the output so far ends with an exception, or a part of it.
-func (r *Reader) InException() bool { return r.uncaught && r.stray <= 1 }
+var (
+	pythonException = regexp.MustCompile(`^[A-Za-z_][\w.]*(: |$)`)
+	pythonChain     = regexp.MustCompile(`^(The above exception was the direct cause|During handling of the above)`)
+)
 
-var pythonException = regexp.MustCompile(`^[A-Za-z_][\w.]*(: |$)`)
+// Add reads the next line, and reports whether it is a part of the exception.
+func (e *Exceptions) Add(line []byte) (isPart bool) {
+	line = bytes.TrimSuffix(line, []byte("\r"))
+	isPython := bytes.HasSuffix(line, []byte(pythonHeader))
+	indented := len(line) == 0 || line[0] == ' ' || line[0] == '\t'
+	switch {
+	case bytes.HasPrefix(line, []byte("Exception ignored ")):
+		e.ignored = true
+		return false
+	case e.ignored: // up to the line that names it
+		e.ignored = isPython || indented
+		return false
+	case bytes.HasPrefix(line, []byte(javaHeader)):
+		*e = Exceptions{}
+		_, e.name, _ = strings.Cut(string(line[len(javaHeader):]), `" `)
+	case isPython && e.chained:
+		e.name = ""
+		e.chained = false
+	case isPython:
+		*e = Exceptions{}
+	case e.lines == nil:
+		return false
+	case pythonChain.Match(line):
+		e.chained = true
+		e.passed = false
+	case e.name == "" && pythonException.Match(line):
+		e.name = string(line)
+		e.passed = false
+	case javaFrame.Match(line), bytes.HasPrefix(line, []byte(javaCause)):
+		e.passed = false
+	case !indented:
+		e.passed = true
+		e.stray++
+		if e.stray > maxStrayLines {
+			*e = Exceptions{}
+		}
+		return false
+	}
+	e.add(line)
+	return true
+}
+
+// Last returns the exception with which the output ends: the line that names it, and its stack. The line is empty if
+// there is none. After an exception of Java's main thread, the program may still log how it shuts down.
+func (e *Exceptions) Last() (name string, s Stack) {
+	if e.name == "" || e.passed && !strings.HasPrefix(e.lines[0], javaHeader+`main"`) {
+		return "", Stack{}
+	}
+	return e.name, Parse(e.lines)
+}

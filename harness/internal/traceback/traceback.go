@@ -52,7 +52,7 @@ var (
 	goCall = regexp.MustCompile(`^(panic|[^\s(]*\.[^\s]*)\([^()]*\)$`)
 	// goHelper matches the runtime, and the packages that panic or log on behalf of their callers.
 	goHelper = regexp.MustCompile(`^(runtime|internal|sync|reflect|syscall|log|go\.uber\.org/zap)[./]|` +
-		`/(logrus|zerolog|go-hclog|klog|glog)[./]|[lL]ogger\)?\.\w+$|(?i:\.(panic|fatal|assert|must)(f|ln)?$)`)
+		`/(logrus|zerolog|go-hclog|klog|glog)[./]|(?i:logger\)?\.(log|output)f?$|\.(panic|fatal|assert|must)(f|ln)?$)`)
 	// goNoise matches the parts of a function's name that change between versions: the major version of a module, type
 	// arguments, and the numbers of closures.
 	goNoise = regexp.MustCompile(`/v\d+\b|\[.*\]|(\.(func|gowrap|deferwrap)?\d+|-range\d+|-fm)+$|[(*)]`)
@@ -133,13 +133,13 @@ func parseRust(report []string) (s Stack) {
 	return s
 }
 
-// shortPath returns the name of a source file, with its directory if the name alone is common to many modules.
+// shortPath returns the name of a source file. If many modules have such a file, it adds the module's directory.
 func shortPath(file string) string {
 	dir, name := path.Split(file)
-	if name == "mod.rs" || name == "__init__.py" {
-		return path.Join(path.Base(dir), name)
+	if !slices.Contains([]string{"mod.rs", "lib.rs", "main.rs", "__init__.py"}, name) {
+		return name
 	}
-	return name
+	return path.Join(path.Base(strings.TrimSuffix(dir, "src/")), name)
 }
 
 const pythonHeader = "Traceback (most recent call last):"
@@ -150,8 +150,15 @@ var (
 	pythonLibrary = regexp.MustCompile(`^<frozen |/lib/python\d[\d.]*/`)
 )
 
-// parsePython reads a traceback, whose innermost frame comes last.
+// parsePython reads a traceback, whose innermost frame comes last. In a chain of exceptions, it reads the original one.
 func parsePython(lines []string) (s Stack) {
+	if end := slices.IndexFunc(lines, pythonChain.MatchString); end >= 0 {
+		lines = lines[:end]
+		if i := slices.IndexFunc(lines, pythonException.MatchString); i >= 0 {
+			s.Detail = lines[i]
+		}
+	}
+
 	for _, line := range lines {
 		m := pythonFrame.FindStringSubmatch(line)
 		if m == nil {

@@ -84,6 +84,8 @@ func TestParse(t *testing.T) {
 		},
 		"Rust":                    {rustReport, Stack{"called `Option::unwrap()` on a `None` value", []string{"db::log::Log::get", "db::serve"}}},
 		"Rust without backtraces": {"thread 'w' panicked at src/log/mod.rs:1:2:\nno log\nnote: run with", Stack{"no log", []string{"log/mod.rs"}}},
+		"a crate":                 {"thread 'w' panicked at crates/raft/src/lib.rs:1:2:\nno log", Stack{"no log", []string{"raft/lib.rs"}}},
+		"a log of data":           {"panic: oh\ngoroutine 1 [running]:\nmain.(*TransactionLogger).Append()", Stack{Frames: []string{"main.TransactionLogger.Append"}}},
 		"Rust before 1.73":        {"thread 'w' panicked at 'no log', src/raft.rs:1:2", Stack{"no log", []string{"raft.rs"}}},
 		"Python":                  {pythonReport, Stack{Frames: []string{"store.get", "lib/__init__.call", "main.<module>"}}},
 		"Java":                    {javaReport, Stack{"java.lang.NullPointerException: no key", []string{"Store.lambda$get", "Store.<init>"}}},
@@ -109,35 +111,44 @@ func TestAnAnnouncedReportEndsWithItsGoroutine(t *testing.T) {
 	var r Reader
 	r.Begin([]byte(first))
 	require.True(t, read(&r, rest))
-	require.Equal(t, Parse(strings.Split(goReport, "\n")), r.Announced())
-	require.Zero(t, r.Announced())
+	require.Equal(t, Parse(strings.Split(goReport, "\n")), r.End())
+	require.Zero(t, r.End())
 
 	r.Begin([]byte("corruption"))
 	require.True(t, read(&r, strings.Repeat("an ordinary line\n", maxStrayLines+1)))
-	require.Zero(t, r.Announced())
+	require.Zero(t, r.End())
 }
 
-func TestUncaught(t *testing.T) {
-	const chained = "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\nKeyError: 1\n\nDuring handling...\n\n"
+func TestExceptions(t *testing.T) {
+	const (
+		other   = "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\nKeyError: 1"
+		decoder = "json.decoder.JSONDecodeError: Expecting"
+	)
 	deep := strings.Replace(pythonReport, "    serve()\n", strings.Repeat("  File \"a.py\", line 1, in f\n", 2*maxLines), 1)
-	for name, tt := range map[string]struct{ output, exception, top string }{
-		"Python":      {"started\n" + pythonReport, "json.decoder.JSONDecodeError: Expecting", "store.get"},
-		"Windows":     {strings.ReplaceAll(pythonReport, "\n", "\r\n"), "json.decoder.JSONDecodeError", "store.get"},
-		"chained":     {chained + pythonReport, "json.decoder.JSONDecodeError", "store.get"},
-		"recursion":   {deep, "json.decoder.JSONDecodeError", "store.get"},
-		"Java":        {javaReport + "\nshutting down", "java.lang.RuntimeException: cannot apply", "Store.lambda$get"},
-		"it went on":  {output: pythonReport + strings.Repeat("\nserving", maxStrayLines+1)},
-		"a plain log": {output: "KeyError: 1"},
+	for name, tt := range map[string]struct{ output, exception, detail, top string }{
+		"Python":          {"started\n" + pythonReport + "\n", decoder, "", "store.get"},
+		"Windows":         {strings.ReplaceAll(pythonReport, "\n", "\r\n"), decoder, "", "store.get"},
+		"an earlier one":  {other + "\n" + pythonReport, decoder, "", "store.get"},
+		"chained":         {other + "\n\nDuring handling of the above exception:\n\n" + pythonReport, decoder, "KeyError: 1", "a.f"},
+		"in a destructor": {pythonReport + "\nException ignored in: <function f>\n" + other, decoder, "", "store.get"},
+		"recursion":       {deep, decoder, "", "store.get"},
+		"Java":            {javaReport + "\nshutting down", "java.lang.RuntimeException: cannot apply", "java.lang.NullPointerException: no key", "Store.lambda$get"},
+		"a Java thread":   {output: strings.Replace(javaReport, "main", "worker", 1) + "\nserving"},
+		"it went on":      {output: pythonReport + "\nserving"},
+		"a plain log":     {output: "KeyError: 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var r Reader
-			require.False(t, read(&r, tt.output))
-			exception, stack := r.Uncaught()
+			var e Exceptions
+			for line := range strings.SplitSeq(tt.output, "\n") {
+				e.Add([]byte(line))
+			}
+			exception, stack := e.Last()
 			if tt.exception == "" {
 				require.Empty(t, exception)
 				return
 			}
 			require.Contains(t, exception, tt.exception)
+			require.Equal(t, tt.detail, stack.Detail)
 			require.Equal(t, tt.top, stack.Frames[0])
 		})
 	}
@@ -148,6 +159,14 @@ func FuzzParse(f *testing.F) {
 		f.Add(report)
 	}
 	f.Fuzz(func(t *testing.T, report string) {
-		require.LessOrEqual(t, len(Parse(strings.Split(report, "\n")).Frames), maxFrames)
+		lines := strings.Split(report, "\n")
+		require.LessOrEqual(t, len(Parse(lines).Frames), maxFrames)
+
+		var e Exceptions
+		for _, line := range lines {
+			e.Add([]byte(line))
+			_, stack := e.Last()
+			require.LessOrEqual(t, len(stack.Frames), maxFrames)
+		}
 	})
 }
