@@ -58,6 +58,8 @@ func TestAViolationIsReported(t *testing.T) {
 	t.Parallel()
 	var judged checking.Verdict
 	r := sunder.Runner{Judged: func(o sunder.Outcome) { judged = o.Verdict }}
+	r.Options.Accepted = []history.KnownBug{{ID: "OPS-1", Signatures: []string{"log/panic/oh"}, Tolerated: true}}
+	r.Options.FailOnBugs = []string{"OPS-1"}
 	o, err := r.Run(t.Context(), harness.Test{
 		Target: aRaft(t, "cas-unchecked"), TimeLimit: 2 * time.Second, Clients: 3, Rate: 400, Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3,
 	})
@@ -67,6 +69,7 @@ func TestAViolationIsReported(t *testing.T) {
 	require.Equal(t, []string{"linear"}, o.Summary.Violated)
 	require.Contains(t, o.Summary.Why, o.Summary.Story.Headline, "before it may be said that the machine was starved")
 	require.FileExists(t, o.Report)
+	require.False(t, o.History.Notes().Test.KnownBugs[0].Tolerated, "a later check must not tolerate what this run did not")
 }
 
 // An invalid test fails before creating anything. A run that fails midway is checked as far as it was recorded.

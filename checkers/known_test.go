@@ -154,3 +154,22 @@ func TestASampleOfCrashesCannotMeetABound(t *testing.T) {
 		require.Equal(t, want, results[0].Verdict, results[0].Why)
 	}
 }
+
+// A server logs each of its panics in one goroutine with the same message, before the runtime prints the real one.
+func TestFormerSignaturesPassWhatTheyPassed(t *testing.T) {
+	const common, own = "log/panic/job-failed", "log/panic/panic-no-lease-recovered"
+	h := historyWithAlarms(t, nil, `{"msg":"job failed","panic":"no lease"}`, "panic: no lease [recovered]")
+	checktest.AddNote(t, h, 3, history.Observer, history.FBacktrace, "n1", history.Backtrace{Frames: []string{"lease.Renew"}})
+	for accepted, counted := range map[[2]string][]string{
+		{common, own}: nil,
+		{common, "log/panic/panic-no-key-recovered"}: {"log/panic/no-lease/lease-renew"},
+	} {
+		var o checking.Options
+		for _, signature := range accepted {
+			o.Accepted = append(o.Accepted, history.KnownBug{Signatures: []string{signature}, Tolerated: true})
+		}
+		results, err := Default().Run(t.Context(), h, []string{"log"}, o)
+		require.NoError(t, err)
+		require.Equal(t, counted, checktest.Signatures(results[0].Findings))
+	}
+}

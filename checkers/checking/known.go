@@ -59,9 +59,16 @@ func (k knownBugs) identify(checker string, f *Finding) {
 		}
 	}
 
+	// An earlier release gave a crash a signature for each of its lines, and passed it only if all were tolerated. Some
+	// of those lines are common to many crashes.
+	counted := slices.ContainsFunc(f.Formerly, func(former string) bool {
+		return !slices.ContainsFunc(k.bugs, func(b history.KnownBug) bool {
+			return k.tolerates(&b) && b.Causes(former) && k.holds(b.When, *f)
+		})
+	})
 	for i, b := range k.bugs {
-		matches := b.Causes(f.Signature) || slices.ContainsFunc(f.Formerly, b.Causes)
-		if matches && k.holds(b.When, *f) {
+		formerly := slices.ContainsFunc(f.Formerly, b.Causes) && (!counted || !k.tolerates(&b))
+		if (b.Causes(f.Signature) || formerly) && k.holds(b.When, *f) {
 			f.Known = &k.bugs[i]
 			return
 		}

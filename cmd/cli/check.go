@@ -244,7 +244,7 @@ func (a app) recheck(
 	if err != nil {
 		return nil, err
 	}
-	check.Accept.WarnOfMatches(cmd.ErrOrStderr(), a.Checkers, results)
+	check.Accept.WarnOfMatches(cmd.ErrOrStderr(), a.Checkers, h, results)
 	return results, nil
 }
 

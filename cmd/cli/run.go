@@ -133,7 +133,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
 			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
 		}
-		f.check.Accept.WarnOfMatches(cmd.ErrOrStderr(), f.Checkers, o.Results)
+		f.check.Accept.WarnOfMatches(cmd.ErrOrStderr(), f.Checkers, o.History, o.Results)
 		console.Warn(cmd.ErrOrStderr(), "--expect", checkflags.AbsentCheckers(f.spec.Expect, o.Results))
 		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Outdated(o.Summary))
 		f.say(console.New(say), o)

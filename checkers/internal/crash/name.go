@@ -62,6 +62,12 @@ func (c Crash) text() string {
 	if strings.HasPrefix(c.What.Line, rustPanic) {
 		return cmp.Or(c.Stack.Detail, c.What.Line)
 	}
+	if n := len(c.Echoes); n > 0 && c.Stack.Frames != nil {
+		// A deferred function may have logged the panic first, in a field beside a message of its own.
+		if printed := c.Echoes[n-1].What.Line; !mentions(printed, c.What.Line) {
+			return printed
+		}
+	}
 	return c.What.Line
 }
 

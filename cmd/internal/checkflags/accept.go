@@ -64,10 +64,8 @@ func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 				"lease/broken-lease/early-expiry, got %q", signature)
 		}
 	}
-	for _, version := range slices.Concat(e.Fixed, strings.Fields(e.Since+" "+e.LastSeen)) {
-		if semver.Canonical(version) != version || version == "" {
-			return b, fmt.Errorf("name a release as in v3.6.0, got %q", version)
-		}
+	if err := e.checkVersions(); err != nil {
+		return b, err
 	}
 	switch {
 	case b.About == "":
@@ -89,6 +87,20 @@ func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 		return b, fmt.Errorf("at_most: %w", err)
 	}
 	return b, nil
+}
+
+func (e acceptedFinding) checkVersions() error {
+	for _, version := range append([]string{e.Since, e.LastSeen}, e.Fixed...) {
+		if semver.Canonical(version) != version {
+			return fmt.Errorf("name a release as in v3.6.0, got %q", version)
+		}
+	}
+	for _, fixed := range e.Fixed {
+		if semver.Compare(fixed, e.Since) <= 0 {
+			return fmt.Errorf("fixed must have releases after since, got %q", fixed)
+		}
+	}
+	return nil
 }
 
 // Accept is a file of accepted findings; it implements [pflag.Value].

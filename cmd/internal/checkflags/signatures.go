@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -41,19 +42,31 @@ func (a *Accept) WarnOfConditions(w io.Writer) {
 }
 
 // WarnOfMatches names the other accepted signatures that no finding has, because their variants may be misspelt. It
-// also names those that are too broad.
-func (a *Accept) WarnOfMatches(w io.Writer, all checkers.Registry, results []checking.Result) {
-	var found []checking.Finding
+// also names those that are too broad, and those whose conditions leave a finding out.
+func (a *Accept) WarnOfMatches(w io.Writer, all checkers.Registry, h *history.History, results []checking.Result) {
+	var counted, tolerated []checking.Finding
 	for _, r := range results {
-		found = slices.Concat(found, r.Findings, r.Tolerated)
+		counted = append(counted, r.Findings...)
+		tolerated = append(tolerated, r.Tolerated...)
 	}
+	t, _ := h.Test()
 	var warnings []string
 	for _, accepted := range a.findings {
 		matches := func(f checking.Finding) bool {
 			return accepted.Causes(f.Signature) || slices.ContainsFunc(f.Formerly, accepted.Causes)
 		}
 		signature := accepted.Signatures[0]
-		if _, err := all.CheckSignature(signature); err == nil && !slices.ContainsFunc(found, matches) {
+		_, misspelt := all.CheckSignature(signature)
+		_, affected := accepted.For(t)
+
+		switch counts := slices.ContainsFunc(counted, matches); {
+		case counts && !affected:
+			warnings = append(warnings, fmt.Sprintf("%.200q is accepted only for another target, version or library than "+
+				"that of this run, %.100q", signature, t.Target))
+		case counts && accepted.When != "":
+			warnings = append(warnings, fmt.Sprintf("%.200q is accepted only with the precondition %s",
+				signature, accepted.When))
+		case !counts && misspelt == nil && affected && !slices.ContainsFunc(tolerated, matches):
 			warnings = append(warnings, fmt.Sprintf("the accepted signature %.200q matched no finding", signature))
 		}
 		warnings = append(warnings, reports.Outdated(accepted.Signatures, reports.FormerSignatures(results))...)

@@ -381,9 +381,14 @@ func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
 		require.Equal(t, reports.StateOngoing, findings[0].State)
 		require.Zero(t, findings[0].CleanRepeats)
 	})
-	t.Run("it stays accepted", func(t *testing.T) {
+	t.Run("one of its signatures did not pass it", func(t *testing.T) {
 		n := newNightly(t)
 		n.accepted = record.Accepted{"log/a": "ticket 7"}
+		require.Equal(t, "failed; new log/here 1/1", morning(n.night(crash("log/here"))))
+	})
+	t.Run("it stays accepted", func(t *testing.T) {
+		n := newNightly(t)
+		n.accepted = record.Accepted{"log/a": "ticket 7", "log/b": "ticket 7"}
 		result := n.night(crash("log/here"))
 		require.Equal(t, "passed; accepted log/here 1/1", morning(result))
 		require.Contains(t, strings.Join(result.Warnings, " "), "replace it with log/here")

@@ -1,7 +1,6 @@
 package record
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -22,17 +21,22 @@ type acceptance struct {
 func (b Background) acceptance() acceptance { return acceptance{b.Accepted, b.Limited} }
 func (n Nights) acceptance() acceptance     { return acceptance{n.Accepted, n.Limited} }
 
-// reason returns why a violation of a server is accepted, under its signature or a former one, or "".
-func (reasons acceptance) reason(server string, v Violation) (reason string) {
-	for _, signature := range v.Names() {
-		reason = cmp.Or(reason, reasons.always[signature])
-	}
-	for _, b := range reasons.limited {
-		if _, affected := b.For(history.Test{Target: server}); affected && slices.ContainsFunc(v.Names(), b.Causes) {
-			reason = cmp.Or(reason, b.About)
+// reason returns why a violation of a server is accepted, or "". It must be under its signature, or under all of its
+// former ones, because some of those are common to many crashes.
+func (reasons acceptance) reason(server string, v Violation) string {
+	reasonFor := func(signature string) string {
+		for _, b := range reasons.limited {
+			if _, affected := b.For(history.Test{Target: server}); affected && b.Causes(signature) {
+				return b.About
+			}
 		}
+		return reasons.always[signature]
 	}
-	return reason
+	counts := func(signature string) bool { return reasonFor(signature) == "" }
+	if counts(v.Signature) && len(v.Formerly) > 0 && !slices.ContainsFunc(v.Formerly, counts) {
+		return reasonFor(v.Formerly[0])
+	}
+	return reasonFor(v.Signature)
 }
 
 // apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has

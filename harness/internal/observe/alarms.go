@@ -64,8 +64,8 @@ func newAlarm(kind, line string) history.Alarm {
 	return history.Alarm{What: kind, Line: foreign.ClipLogLine(line, nodelog.MaxQuoted)}
 }
 
-// endAlarm records the stack of a node's last alarm. If that was dropped as a repeat, the stack gets a limit of its own,
-// so that the crashes in one place hide none in another. The caller holds mu.
+// endAlarm records the stack of a node's last alarm. If that was dropped as a repeat, the stack gets a limit of its
+// own, so that the crashes in one place hide none in another. The caller holds mu.
 func (o *Observer) endAlarm(node string, n *observedNode) {
 	p := &n.alarms
 	stack := p.stacks.End()
