@@ -38,12 +38,11 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 		}
 
 		mustFail := t.FailOnKnownBugs || slices.Contains(t.FailOnBugs, b.ID)
-		if !mustFail && (b.FixedIn == "" || t.About.Bug != "") {
-			b.Tolerated = b.Narrow
-			if b.Trigger != "" && avoid(b.Trigger) {
-				b.Avoided = b.Trigger
-				b.Tolerated = false // if it shows all the same, it is another bug
-			}
+		bearable := !mustFail && (b.FixedIn == "" || t.About.Bug != "")
+		b.Tolerated = bearable && b.Narrow
+		if b.Trigger != "" && (bearable || b.NeverTriggered) && avoid(b.Trigger) {
+			b.Avoided = b.Trigger
+			b.Tolerated = false // if it shows all the same, it is another bug
 		}
 		known = append(known, b)
 	}

@@ -55,6 +55,9 @@ func TestKnownBugs(t *testing.T) {
 			&history.KnownBug{FixedIn: "v3.5.4"}},
 		{"another bug is planted", []string{"v3.5.3"}, func(t *Test, _ *target.UpstreamBug) { t.About.Bug = "other" },
 			&history.KnownBug{FixedIn: "v3.5.4", Tolerated: true}},
+		{"never triggered", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			b.Trigger, b.NeverTriggered, t.FailOnKnownBugs = "request", true, true
+		}, &history.KnownBug{Avoided: "request"}},
 		{"named", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#1"} }, &history.KnownBug{}},
 		{"another is named", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#2"} },
 			&history.KnownBug{Tolerated: true}},

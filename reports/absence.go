@@ -22,7 +22,7 @@ type Conditions struct {
 	Load      time.Duration `json:"load_ns,omitempty"`
 	// Instruments has the optional means of observation: "race-detector" and "sync-tap".
 	Instruments []checking.Instrument `json:"instruments,omitempty"`
-	// RuledOut has the kinds of fault that the nemesis would have used, but that the fleet could not provide.
+	// RuledOut has the kinds of fault that the nemesis would have used, but that the machine could not provide.
 	RuledOut []string `json:"ruled_out,omitempty"`
 	// Avoided has the signatures of each known bug whose trigger the run left out. Triggered names the known bugs that
 	// explain its violations.
@@ -57,7 +57,7 @@ func (s Summary) Shows(signature string) bool { return Expectation(lacks+":"+sig
 // empty signature, it considers only what affects all signatures.
 //
 // example is what a run had that did show the signature: this run needs its faults, its workloads and its race
-// detector. If it is nil, any fault may matter, so none may have been ruled out.
+// detector. If it is nil, any fault may matter, so the machine must have ruled out none.
 func (s Summary) CouldMiss(signature string, example *Conditions) *Gap {
 	all := slices.Concat(s.gapsOfRun(), s.gapsOfChecker(signature), s.gapsOfConditions(example),
 		s.gapsOfTriggers(signature, cmp.Or(example, &Conditions{})))
@@ -160,8 +160,9 @@ func (s Summary) gapsOfConditions(example *Conditions) (gaps []checking.Result) 
 
 func (s Summary) gapsOfTriggers(signature string, example *Conditions) (gaps []checking.Result) {
 	avoided := cmp.Or(s.Had, &Conditions{}).Avoided
+	includes := func(broader string) bool { return strings.HasPrefix(signature+"/", broader+"/") }
 	for _, bug := range slices.Sorted(maps.Keys(avoided)) {
-		mayBeIt := slices.Contains(avoided[bug], signature) || slices.Contains(example.Triggered, bug)
+		mayBeIt := slices.ContainsFunc(avoided[bug], includes) || slices.Contains(example.Triggered, bug)
 		if showsWithout := example.Avoided[bug] != nil; mayBeIt && !showsWithout {
 			gaps = append(gaps, tooLittle("the run avoided the trigger of %s", bug))
 		}
@@ -180,7 +181,9 @@ func (r Run) conditions() *Conditions {
 		c.Load = min(load.To, r.History.End()) - load.From
 	}
 	for _, ruledOut := range t.RuledOut {
-		c.RuledOut = append(c.RuledOut, ruledOut.Faults)
+		if !ruledOut.ByChoice {
+			c.RuledOut = append(c.RuledOut, ruledOut.Faults)
+		}
 	}
 
 	for _, f := range slices.Backward(notes.Faults) {

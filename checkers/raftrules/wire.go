@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/budget"
@@ -70,15 +71,29 @@ func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 	}
 	tally := checking.NewTally(len(notes.Messages), "recorded message", r.excuses.Take())
 	rest := tally.Passf("%s", r.coverage())
-	switch {
+	switch blind := r.blindShare(h.End()); {
 	case r.loss == nil:
 	case r.granted == 0:
 		rest = tally.Unknownf("the tap missed traffic (%s), and saw no vote: repeat the run",
 			prose.Printable(r.loss.What.Lost)).Because(checking.TestedTooLittle)
+	case blind > 0.5:
+		rest = tally.Unknownf("the tap missed traffic (%s) in terms that make up %.0f %% of the load: repeat the run",
+			prose.Printable(r.loss.What.Lost), 100*blind).Because(checking.TestedTooLittle)
 	case rest.Verdict == checking.Valid:
 		rest = partial(rest)
 	}
 	return checking.Combine(rest, r.found...)
+}
+
+// blindShare returns the share of the load that losses of the tap affect. The tally cannot show it, because a long term
+// has no more recorded messages than a short one.
+func (r *raftRules) blindShare(end time.Duration) float64 {
+	load, ok := r.notes.Phase(history.PhaseLoad)
+	load.To = min(load.To, end)
+	if !ok || load.To <= load.From {
+		return 0
+	}
+	return 1 - r.excuses.Uncovered(excuse.TapLoss, load.From, load.To).Seconds()/(load.To-load.From).Seconds()
 }
 
 // partial marks a result of a run whose tap may have missed a violation.

@@ -102,6 +102,12 @@ func (w *tapHistory) wholeFrom(term uint64) {
 	w.add(history.Controller, history.Note, history.FTap, "", w.tap)
 }
 
+func (w *tapHistory) wait(seconds int) {
+	for range seconds {
+		w.add(history.Controller, history.Note, history.FTap, "", w.tap)
+	}
+}
+
 func (w *tapHistory) check() checking.Result {
 	h := &history.History{}
 	for _, e := range w.events {
@@ -328,6 +334,7 @@ func TestWireRules(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newTapHistory(t, c.tap)
+			w.wait(10) // so that no loss affects most of the load
 			w.elect("n1", "n2", 2, 3, 1)
 			c.play(w)
 			r := w.check()
@@ -387,6 +394,7 @@ func TestWireIsPartialIfTheTapMayHaveMissedAViolation(t *testing.T) {
 		"it ends":     {fullTap, func(w *tapHistory) { w.lose(); w.wholeFrom(2); elect(w) }, checking.Valid, true, 0},
 		"a violation": {fullTap, func(w *tapHistory) { elect(w); w.lose(); w.vote("n2", "n3", 2) }, checking.Invalid, true, 1},
 		"at launch":   {fullTap, func(w *tapHistory) { w.lose(); elect(w) }, checking.Unknown, false, 3},
+		"a long term": {fullTap, func(w *tapHistory) { elect(w); w.lose(); w.wait(5) }, checking.Unknown, false, 0},
 		"no vote":     {fullTap, func(w *tapHistory) { w.ask("n1", "n2", 2, 3, 1); w.lose() }, checking.Unknown, false, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -49,6 +49,8 @@ type KnownBug struct {
 	// Trigger names what provokes the bug, if it wrecks the rest of a run: target.StalledGoroutines, or some requests; see
 	// workload.Avoider.
 	Trigger string `json:"-"`
+	// NeverTriggered says that workloads avoid the trigger even in a run that fails on known bugs.
+	NeverTriggered bool `json:"-"`
 	// Planted names a planted bug that has the same signature.
 	//
 	// Deprecated: It has no effect. A planted bug must be found under the tolerance that every run has.

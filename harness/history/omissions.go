@@ -18,6 +18,8 @@ type RuledOut struct {
 	Faults       string   `json:"faults"`                 // such as "power failures or disk faults"
 	Capabilities []string `json:"capabilities,omitempty"` // those that are missing, such as "node.disk"
 	Why          string   `json:"why"`                    // the cause
+	// ByChoice says that the run's options or its server are the cause, and not the machine.
+	ByChoice bool `json:"by_choice,omitempty"`
 }
 
 // String returns a sentence.

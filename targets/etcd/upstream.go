@@ -110,7 +110,7 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#22376", About: "a compaction can delete a key that one transaction deleted and put", Since: "v3.5.16",
-		LastSeen: lastSeen, Trigger: "key-modified-twice",
+		LastSeen: lastSeen, Trigger: "key-modified-twice", NeverTriggered: true,
 		Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
 	},
 	{

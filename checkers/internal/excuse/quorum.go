@@ -57,7 +57,7 @@ var (
 		Why:      "The survivors may not be a majority of the voters.",
 	})
 	TapLoss = rule(Rule{
-		Name:     "tap-loss",
+		Name: "tap-loss", windows: tapLosses,
 		Checkers: []string{"wire"},
 		Event:    "the tap reports that it missed traffic",
 		Anomaly:  "a rule is broken whose proof needs every message",
@@ -155,6 +155,23 @@ func (l *Ledger) tapMissed(message int, term uint64) bool {
 	}
 	tap := taps[before-1].What
 	return tap.Lost != "" && (tap.WholeFrom == 0 || term < tap.WholeFrom)
+}
+
+// tapLosses returns the periods from each loss until the first message of a term that is whole.
+func tapLosses(l *Ledger) (all []Window) {
+	for _, tap := range l.notes.Taps {
+		if tap.What.Lost == "" || tap.What.WholeFrom != 0 {
+			continue
+		}
+		w := Window{From: tap.At, To: history.Never}
+		if i := slices.IndexFunc(l.notes.Messages, func(m history.Said[history.Message]) bool {
+			return m.Index > tap.Index && !l.tapMissed(m.Index, m.What.Term)
+		}); i >= 0 {
+			w.To = l.notes.Messages[i].At
+		}
+		all = append(all, w)
+	}
+	return all
 }
 
 // changedVoters returns the time from which the cluster may have had a voter fewer. A change is recorded only after it

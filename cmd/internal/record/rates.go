@@ -159,6 +159,9 @@ func (r rate) mayRise() bool {
 func (j Job) Tolerated() (all, open []string) {
 	for _, r := range ratesOf([]Job{j}) {
 		all = append(all, r.signature)
+		shards := max(1, j.Shards) // the merge compares them all, and the others have probably seen as much
+		r.all.Episodes *= shards
+		r.all.load *= time.Duration(shards)
 		if r.mayRise() || r.unpairedExcess {
 			open = append(open, r.signature)
 		}

@@ -43,3 +43,11 @@ func TestOnlyARiseIsSignificant(t *testing.T) {
 	}
 	require.GreaterOrEqual(t, failures(0.5, 0.03), 990)
 }
+
+func TestAShardRunsTheBaseIfAllShardsTogetherCanShowARise(t *testing.T) {
+	end := &End{Load: time.Minute, Counts: map[string]Count{"lease/x": {Times: 4, Episodes: 4}}}
+	for shards, want := range map[int][]string{0: nil, 2: nil, 3: {"lease/x"}} {
+		_, open := Job{Plan: Plan{Shards: shards}, Attempts: []Attempt{{Number: 1, Role: OfSearch, End: end}}}.Tolerated()
+		require.Equal(t, want, open, shards)
+	}
+}

@@ -265,6 +265,7 @@ func (o *options) offer(
 		ruleOut("containers have them only with --disk-faults", capability.NodeDisk)
 		wanted = capability.Missing(wanted, []capability.Name{capability.NodeDisk, capability.NodeFileNames})
 	}
+	f.ruledOut = nodehost.ByChoice(f.ruledOut) // the engine has not been asked yet
 	f.Offer(wanted...)
 	if err := f.prepare(ctx); err != nil {
 		return nil, err

@@ -154,7 +154,7 @@ func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[
 	}
 	offered := wanted(c, facts)
 	ruledOut := nodehost.RuleOut(c.Faults, "sunder did not build the server", capability.Missing(c.Faults, offered)...)
-	return newStocked(dir, program, others, offered, ruledOut, !o.noTap), facts, nil
+	return newStocked(dir, program, others, offered, nodehost.ByChoice(ruledOut), !o.noTap), facts, nil
 }
 
 // The origins of programs that sunder did not build.

@@ -43,3 +43,11 @@ func faultsOf(c capability.Name) string {
 		return string(c) + " faults"
 	}
 }
+
+// ByChoice marks records whose cause is the run's options or its server, and returns them.
+func ByChoice(all []history.RuledOut) []history.RuledOut {
+	for i := range all {
+		all[i].ByChoice = true
+	}
+	return all
+}
