@@ -150,9 +150,9 @@ func (s *state) compareRates(ctx context.Context) error {
 	if s.FailFast && s.dir.Result().Worst() == reports.Failed {
 		return nil
 	}
-	for i, run := range s.unpaired {
+	for i := 0; i < len(s.unpaired) && ctx.Err() == nil; i++ {
 		all, open := s.dir.Job().Tolerated()
-		if len(open) == 0 || ctx.Err() != nil {
+		if len(open) == 0 {
 			return nil
 		}
 		s.say("trying the base %s with the seed of run %d, to compare how often it shows %s",
@@ -163,7 +163,7 @@ func (s *state) compareRates(ctx context.Context) error {
 			}
 		}
 
-		if err := s.runTwin(ctx, run, all); err != nil {
+		if err := s.runTwin(ctx, s.unpaired[i], all); err != nil {
 			return err
 		}
 	}
