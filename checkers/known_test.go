@@ -90,6 +90,8 @@ func TestLimitsOfTolerance(t *testing.T) {
 	}{
 		"at the bound":     {history.KnownBug{AtMost: "3"}, checking.Options{}, checking.Valid, "tolerated db#1"},
 		"beyond the bound": {history.KnownBug{AtMost: "2"}, checking.Options{}, checking.Unknown, "showed 3 times"},
+		"one episode":      {history.KnownBug{AtMostEpisodes: "1"}, checking.Options{}, checking.Valid, ""},
+		"no fault for it":  {history.KnownBug{AtMostEpisodes: "50%"}, checking.Options{}, checking.Unknown, "1 episode"},
 		"a broken bound":   {history.KnownBug{AtMost: "few"}, checking.Options{}, checking.Unknown, "cannot be read"},
 		"named":            {history.KnownBug{}, checking.Options{FailOnBugs: []string{"db#1"}}, checking.Invalid, "matches db#1"},
 		"another is named": {history.KnownBug{}, checking.Options{FailOnBugs: []string{"db#2"}}, checking.Valid, ""},

@@ -89,30 +89,46 @@ func (k knownBugs) holds(p history.Precondition, f Finding) bool {
 	return len(f.others) == f.Repeats && !unmet(f.occurrence()) && !slices.ContainsFunc(f.others, unmet)
 }
 
-// excess says which tolerated bug a checker has found more often than the bug's bound allows, or returns "".
+// excess says which tolerated bug a checker has found more often than the bug's bounds allow, or returns "".
 func excess(h *history.History, tolerated []Finding, tally *Tally) string {
-	items := *cmp.Or(tally, &Tally{Unit: "item"})
-	counts := map[*history.KnownBug]int{}
+	byBug := map[*history.KnownBug][]Finding{}
 	for _, f := range tolerated {
-		counts[f.Known] += 1 + f.Repeats
+		byBug[f.Known] = append(byBug[f.Known], f)
+	}
+	for _, f := range tolerated {
+		if why := exceeded(h, f.Known, byBug[f.Known], tally); why != "" {
+			return prose.Printable(f.Known.String()) + " " + why
+		}
+	}
+	return ""
+}
+
+// exceeded says how the findings of a bug exceed its bounds, or returns "".
+func exceeded(h *history.History, b *history.KnownBug, findings []Finding, tally *Tally) string {
+	const tooMany = "showed %s in %s, but at most %d are tolerated; another bug may hide behind it"
+	items := *cmp.Or(tally, &Tally{Unit: "item"})
+	faults := len(h.Notes().Faults)
+	maxTimes, timesErr := b.AtMost.Limit(items.total(), h.End())
+	maxEpisodes, episodesErr := b.AtMostEpisodes.Limit(faults, h.End())
+	if err := cmp.Or(timesErr, episodesErr); err != nil {
+		return fmt.Sprintf("has a bound that cannot be read: %v", err)
+	}
+	if b.Ref != "" && tally != nil { // as with any excuse; what users accept has only their own bounds
+		maxTimes = min(maxTimes, items.total()/2)
 	}
 
-	for _, f := range tolerated {
-		limit, err := f.Known.AtMost.Limit(items.total(), h.End())
-		if err != nil {
-			return fmt.Sprintf("the bound of %s cannot be read: %v", prose.Printable(f.Known.String()), err)
+	times := 0
+	for _, f := range findings {
+		times += 1 + f.Repeats
+		if b.AtMost != "" && f.Anomaly.Name == Panic && sampled(h, f) {
+			return "has a bound, but its node logged too many alarms to count them"
 		}
-		if f.Known.Ref != "" && tally != nil { // as with any excuse; what users accept has only their own bound
-			limit = min(limit, items.total()/2)
-		}
-		if n := counts[f.Known]; n > limit {
-			return fmt.Sprintf("%s showed %s in %s, but at most %d are tolerated; another bug may hide behind it",
-				prose.Printable(f.Known.String()), prose.Count(n, "time"), prose.Count(items.total(), items.Unit), limit)
-		}
-		if f.Known.AtMost != "" && f.Anomaly.Name == Panic && sampled(h, f) {
-			return fmt.Sprintf("%s has a bound, but its node logged too many alarms to count them",
-				prose.Printable(f.Known.String()))
-		}
+	}
+	switch episodes := Episodes(findings); {
+	case times > maxTimes:
+		return fmt.Sprintf(tooMany, prose.Count(times, "time"), prose.Count(items.total(), items.Unit), maxTimes)
+	case episodes > maxEpisodes:
+		return fmt.Sprintf(tooMany, prose.Count(episodes, "episode"), prose.Count(faults, "fault"), maxEpisodes)
 	}
 	return ""
 }

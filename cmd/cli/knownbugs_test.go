@@ -42,6 +42,7 @@ func TestAcceptedFindings(t *testing.T) {
 		{"fixed", entry + reason + "    fixed: [v1.2.0]\n", child.Invalid, "finding: "},
 		{"within its bound", entry + reason + "    at_most: 1\n", child.Valid, "tolerated"},
 		{"beyond its bound", entry + reason + "    at_most: 0\n", child.Unknown, "at most 0 are tolerated"},
+		{"beyond its episodes", entry + reason + "    at_most_episodes: 0\n", child.Unknown, "1 episode in 0 faults"},
 		{"without its precondition", entry + reason + "    when: second-snapshot\n", child.Invalid, "only with the precondition"},
 		{"a wrong bound", entry + reason + "    at_most: few\n", child.Usage, "a bound is a count"},
 		{"a wrong version", entry + reason + "    since: 1.2\n", child.Usage, "name a release as in"},
@@ -76,6 +77,8 @@ func TestTheRecordsOfKnownBugs(t *testing.T) {
 			require.NoError(t, err, b)
 		}
 		_, err := b.AtMost.Limit(0, 0)
+		require.NoError(t, err, b)
+		_, err = b.AtMostEpisodes.Limit(0, 0)
 		require.NoError(t, err, b)
 		require.NotContains(t, b.Name(), " ", "--known-bugs can name it")
 		require.True(t, b.When == "" || slices.Contains(precondition.All(), b.When), b)

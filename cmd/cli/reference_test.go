@@ -332,6 +332,9 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 		if b.AtMost != "" {
 			treatment += ", at most " + string(b.AtMost)
 		}
+		if b.AtMostEpisodes != "" {
+			treatment += " in " + string(b.AtMostEpisodes) + " episodes"
+		}
 		seen := strings.TrimSpace(b.Library + " " + b.LastSeen)
 		rows = append(rows, []string{b.Name(), b.About, b.Since, strings.Join(b.Fixed, ", "), seen, treatment, code(b.Signatures...)})
 	}

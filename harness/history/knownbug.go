@@ -43,6 +43,9 @@ type KnownBug struct {
 	Symptom string `json:"symptom,omitempty"`
 	// AtMost limits how often each checker may find a tolerated bug. Beyond it, the verdict is unknown.
 	AtMost Bound `json:"at_most,omitempty"`
+	// AtMostEpisodes does that for a bug that strikes many items at once. Findings within 3 s are one episode, and a
+	// percentage is of the run's faults.
+	AtMostEpisodes Bound `json:"at_most_episodes,omitempty"`
 
 	// Narrow says that no other bug is likely to have these signatures. Only such a bug of a target is tolerated.
 	Narrow bool `json:"-"`

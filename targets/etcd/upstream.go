@@ -183,7 +183,8 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a leader whose disk hung can end a lease early",
-		LastSeen: lastSeen, Narrow: true, When: precondition.StalledRevoke, AtMost: "4+2%", Signatures: earlyExpiry,
+		LastSeen: lastSeen, Narrow: true, When: precondition.StalledRevoke, Signatures: earlyExpiry,
+		AtMost: "20+10%", AtMostEpisodes: "1+35%",
 	},
 	{
 		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a deposed leader can end a lease early",

@@ -46,6 +46,9 @@ type acceptedFinding struct {
 	// AtMost limits how often each checker may find the bug in a run, beyond which the verdict is unknown. It is a count,
 	// a share of the checker's items, a count for each hour, or a sum of these: "3", "2%", "10/h" or "3+2%".
 	AtMost *string `yaml:"at_most"`
+	// AtMostEpisodes does that for a bug that strikes many items at once. Findings within 3 s are one episode, and a
+	// percentage is of the run's faults.
+	AtMostEpisodes *string `yaml:"at_most_episodes"`
 }
 
 func (e acceptedFinding) knownBug() (history.KnownBug, error) {
@@ -76,17 +79,25 @@ func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 		return b, errors.New("name only the target, and give its versions in since and fixed")
 	case b.When != "" && !slices.Contains(precondition.All(), b.When):
 		return b, fmt.Errorf("unknown precondition %q; choose from %s", e.When, cmdline.Join(precondition.All()))
-	case e.AtMost == nil:
-		return b, nil
-	case *e.AtMost == "":
-		return b, errors.New("at_most is empty; leave it out to accept any number")
 	}
 
-	b.AtMost = history.Bound(*e.AtMost)
-	if _, err := b.AtMost.Limit(0, 0); err != nil {
-		return b, fmt.Errorf("at_most: %w", err)
+	var timesErr, episodesErr error
+	b.AtMost, timesErr = boundOf("at_most", e.AtMost)
+	b.AtMostEpisodes, episodesErr = boundOf("at_most_episodes", e.AtMostEpisodes)
+	return b, errors.Join(timesErr, episodesErr)
+}
+
+func boundOf(field string, text *string) (history.Bound, error) {
+	if text == nil {
+		return "", nil
 	}
-	return b, nil
+	if *text == "" {
+		return "", fmt.Errorf("%s is empty; leave it out to accept any number", field)
+	}
+	if _, err := history.Bound(*text).Limit(0, 0); err != nil {
+		return "", fmt.Errorf("%s: %w", field, err)
+	}
+	return history.Bound(*text), nil
 }
 
 func (e acceptedFinding) checkVersions() error {
@@ -134,7 +145,9 @@ func (a *Accept) Limited() []history.KnownBug {
 }
 
 // needsHistory reports whether the name and the version of a server cannot decide the conditions of a finding.
-func needsHistory(b history.KnownBug) bool { return b.Library != "" || b.When != "" || b.AtMost != "" }
+func needsHistory(b history.KnownBug) bool {
+	return b.Library != "" || b.When != "" || b.AtMost != "" || b.AtMostEpisodes != ""
+}
 
 // isConditional reports whether a finding needs more than its signature to be accepted.
 func isConditional(b history.KnownBug) bool {

@@ -34,7 +34,7 @@ func (a *Accept) WarnOfConditions(w io.Writer) {
 	var warnings []string
 	for _, b := range a.findings {
 		if needsHistory(b) {
-			warnings = append(warnings, fmt.Sprintf("%.200q has library, when or at_most, which only --accept applies; "+
+			warnings = append(warnings, fmt.Sprintf("%.200q has library, when or a bound, which only --accept applies; "+
 				"it still fails the job", b.Signatures[0]))
 		}
 	}
