@@ -88,6 +88,15 @@ func TestTree(t *testing.T) {
 			}
 		})
 	}
+
+	// Only a server that takes account of the shorter prefix gives a higher index.
+	for index, want := range map[uint64][]string{7: nil, 9: {"tree/index-regression/after-parent-delete"}} {
+		calls := after(at(20, y, answer{}), at(30, remove, answer{}), at(35, list, answer{Entries: entries{x}, Index: 7}),
+			at(60, op{Verb: kvtree.DeleteTree}, answer{}), at(70, list, answer{Index: index}))
+		r := checktest.Check(t, "tree", checktest.HistoryOf(t, calls...))
+		require.Equal(t, checking.Valid, r.Verdict, r.Why)
+		require.Equal(t, want, r.AnsweredRightly)
+	}
 }
 
 func TestTreesAreDecodedOneAtATime(t *testing.T) {

@@ -74,7 +74,29 @@ func TestVariants(t *testing.T) {
 		r := replay(t.Context(), append(slices.Clone(legal), call), run)
 		require.Equal(t, []string{variant}, variantsOf(r.Findings))
 		require.True(t, r.Findings[0].Passed, variant)
+		require.Empty(t, r.AnsweredRightly, variant)
 		known = append(known, call)
+
+		again := call
+		again.Begin += s / 10
+		again.End += s / 10
+		r = replay(t.Context(), append(slices.Clone(legal), call, again), run)
+		if variant != earlyInHandover { // the lease has ended only once
+			require.Equal(t, 1, r.Findings[0].Repeats, variant)
+		}
+	}
+	compacted := accepted(mvcc.Op{Compact: 2}, 4, s/2)
+	for variant, call := range map[string]Call{
+		limitBeforeSort:         sorted(true, c, s),
+		negativeRevisionRefused: answering(accepted(then(readAt(-1)), 4, 2*s), mvcc.Result{Succeeded: true, All: []mvcc.Result{one(a)}}),
+		putInOpenEndedDelete:    refusal(untaken(del("a", "\x00"), set("b", "", 0)), mvcc.DuplicateKey, s),
+		putBeforeNestedDelete:   refusal(untaken(then(set("b", "", 0)), then(del("b", ""))), mvcc.DuplicateKey, s),
+		keysOnlyWithoutLease: answering(accepted(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "a"}, KeysOnly: true}}, 4, s),
+			one(mvcc.KV{Key: "a", Create: 2, Mod: 2, Version: 1, Lease: 2})),
+	} {
+		r := replay(t.Context(), append(slices.Clone(legal), compacted, call), run)
+		require.Empty(t, r.Findings, variant)
+		require.Equal(t, []string{variant}, r.AnsweredRightly)
 	}
 	for _, tt := range []struct {
 		name  string
