@@ -351,7 +351,9 @@ func disconnected(t history.Impact) []string {
 	}
 	t.Down = slices.DeleteFunc(slices.Clone(t.Down), func(node string) bool { return slices.Contains(t.Paused, node) })
 	t.Down = slices.Concat(t.Down, t.Killed, t.Unplugged)
-	t.Disk, t.Clock, t.Frozen = nil, nil, nil
+	t.Disk = nil
+	t.Clock = nil
+	t.Frozen = nil
 	return slices.DeleteFunc(hit(t), func(node string) bool { return node == AnyNode })
 }
 
