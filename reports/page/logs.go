@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -32,6 +33,34 @@ const (
 
 // namedTime matches the timestamp field of a JSON log line, which may contain other times too.
 var namedTime = regexp.MustCompile(`"(?:@timestamp|ts|time)":\s*"(` + history.Timestamp.String() + `)"`)
+
+// StoryLogs returns the lines that a page selects from the logs in a run's directory for the facts of a story, each
+// after its time and its node. Unless nodes is empty, it returns only their lines. The lines are not escaped.
+func StoryLogs(dir string, h *history.History, s *story.Story, nodes []string) (lines []string) {
+	p := Page{aliases: aliasesOf(h.Notes())}
+	p.Test, p.Known = h.Test()
+	steps := p.tell(h, s.Facts)
+	p.stepLogs(steps, dir)
+	for _, step := range steps {
+		for _, l := range step.Logs {
+			if len(nodes) == 0 || slices.Contains(nodes, l.Node) {
+				lines = append(lines, fmt.Sprintf("%s %s: %s", view.At(l.At), l.Node, l.Text))
+			}
+		}
+	}
+	return lines
+}
+
+// aliasesOf returns a replacer of node IDs with node names.
+func aliasesOf(notes *history.Notes) *strings.Replacer {
+	var names []string
+	for _, a := range notes.Aliases {
+		if len(a.What.Alias) > 3 { // shorter IDs would match unrelated text
+			names = append(names, a.What.Alias, a.Node)
+		}
+	}
+	return strings.NewReplacer(names...)
+}
 
 // nodeLogs returns the log lines of a period, with node IDs replaced by node names.
 func (p *Page) nodeLogs(dir string, from, to time.Duration) (lines []logLine, left int) {

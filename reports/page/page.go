@@ -136,13 +136,7 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 		p.NotesError = err.Error()
 	}
 	p.Test, p.Known = r.History.Test()
-	var names []string
-	for _, a := range notes.Aliases {
-		if len(a.What.Alias) > 3 { // shorter IDs would match unrelated text
-			names = append(names, a.What.Alias, a.Node)
-		}
-	}
-	p.aliases = strings.NewReplacer(names...)
+	p.aliases = aliasesOf(notes)
 	p.Title = "history"
 	if p.Known {
 		p.Title = fmt.Sprintf("%s · %s · %s · seed %d",
