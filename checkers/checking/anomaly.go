@@ -94,7 +94,7 @@ const (
 	DivergedState = "diverged state"  // two nodes have different states at the same log index or revision
 	ForgottenTerm = "forgotten term"  // the term of a node fell
 	DoubleVote    = "double vote"     // a node voted for two candidates in one term
-	UnsavedVote   = "unsaved vote"    // a vote that was given is not on the voter's disk
+	UnsavedVote   = "unsaved vote"    // a vote is not on the voter's disk, or a leader had too few votes
 	DivergedLog   = "diverged log"    // two log entries have the same index and term, but different contents
 	Panic         = "panic"           // a node logged a panic, a data race or corrupted data
 	NoRecovery    = "no recovery"     // the healed cluster did not serve in time

@@ -128,7 +128,7 @@ func (v *storedVotes) describe(s history.HardState) string {
 //     only to a later term, a fault erased the vote, or the voter stored a later term in its place.
 //  3. A node whose reading lacks the vote for none of these reasons did not store it. Every other node may have,
 //     including one that was not read. If those are fewer than the smallest possible quorum, the winner counted a vote
-//     that was not stored.
+//     that was not stored, or had too few.
 func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim]) *checking.Finding {
 	nodes, term := v.notes.MembersAt(-1), claim.What.Term
 	quorum := v.leastQuorum(claim.At)
@@ -177,8 +177,9 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 	case v.excuses.Excuses(claim.Index, claim.Node, v.beforeCandidacy(claim), claim.At, excuse.UnknownVoters):
 		return nil
 	}
-	why := fmt.Sprintf("%s won term %d, which takes %s, but %s stored none for it", prose.Quote(claim.Node), term,
-		prose.Count(quorum, "vote"), prose.List(lacking))
+	// A disk does not show whether its node voted, so the sentence blames none of them.
+	why := fmt.Sprintf("%s won term %d, which takes %s, but the disks hold at most %d: a vote was not stored, or it "+
+		"won with too few", prose.Quote(claim.Node), term, prose.Count(quorum, "vote"), len(nodes)-len(lacking))
 	f := checking.NewFinding(checking.Anomaly{Name: checking.UnsavedVote, Why: why}, "", proof...)
 	f.Term, f.From, f.At = term, claim.At, claim.At // the readings come much later
 	return &f

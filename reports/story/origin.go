@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,15 +30,42 @@ func (s *Story) addOrigin(h *history.History, f checking.Finding, p period) peri
 	case is(checking.LostWrite, checking.LostElement, checking.StaleOrLost, checking.RevertedValue):
 		return s.addLoss(h, f, p)
 	case is(checking.UnsavedVote, checking.DoubleVote, checking.ForgottenTerm, checking.ForgottenEntry):
+		voters := votersOf(h.Notes(), f)
+		if voters != nil {
+			s.Headline += fmt.Sprintf(" The history shows votes by %s in that term.", prose.List(voters))
+		}
 		for _, e := range f.Proof {
 			crash, ok := firstCrash(h.Notes(), period{from: f.From, to: e.At, nodes: []string{e.Node}})
-			if ok && e.At > f.From {
+			mayHaveVoted := voters == nil || slices.Contains(voters, e.Node)
+			if ok && e.At > f.From && mayHaveVoted {
 				s.add(faultFact(crash))
 				s.At = max(s.At, crash.Since()) // a vote is lost after its election
 			}
 		}
 	}
 	return p
+}
+
+// votersOf returns the winner of an election whose votes are not on disk, and the nodes that logged or sent a vote for
+// it. A log line that names no candidate counts too. It returns nil for other findings, and if the history shows no
+// such vote: it need not record any.
+func votersOf(notes *history.Notes, f checking.Finding) (voters []string) {
+	withdrawn := slices.ContainsFunc(f.Proof, func(e checking.Evidence) bool { return e.Culprit })
+	if f.Anomaly.Name != checking.UnsavedVote || withdrawn || len(f.Nodes) == 0 {
+		return nil
+	}
+	winner := f.Nodes[0]
+	for _, t := range notes.Told {
+		if t.What.What == history.ToldVote && t.What.Term == f.Term && cmp.Or(t.What.For, winner) == winner {
+			voters = append(voters, t.Node, winner)
+		}
+	}
+	for _, m := range notes.Messages {
+		if m.What.Type == history.MessageVote && m.What.Term == f.Term && m.What.To == winner {
+			voters = append(voters, m.Node, winner)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(voters)))
 }
 
 // firstCrash returns the first fault of a period that killed one of its nodes. It prefers one that lost data.
@@ -122,9 +150,17 @@ func lastWrite(h *history.History, f checking.Finding) (history.Call, bool) {
 	return history.Call{}, false
 }
 
-// addOutage adds the last success of a cluster that stopped serving, or stopped accepting writes.
+// addOutage adds the last success of a cluster that stopped serving all calls, writes, or one kind of call.
 func (s *Story) addOutage(h *history.History, f checking.Finding, p period) period {
 	if len(f.Nodes) > 0 { // the finding is about single members, and has their period
+		for _, e := range f.Proof {
+			hung := h.Event(e.Index).F
+			last, ok := lastSuccess(h, p, func(operation string) bool { return operation == hung })
+			if ok && last.End() <= f.From {
+				answer := h.Op(last.Index()).Return
+				s.add(noted(answer.Index, answer.Node, answer.At, "answered the last successful "+quoted(hung)))
+			}
+		}
 		return p
 	}
 	notes, what := h.Notes(), "call"

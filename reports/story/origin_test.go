@@ -1,11 +1,13 @@
 package story
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -56,4 +58,68 @@ func storyOfLoss(r *run) *Story {
 	}
 	finding := checking.NewFinding(checking.Anomaly{Name: checking.LostWrite}, "k", proof...)
 	return Of(h, []checking.Result{{Verdict: checking.Invalid, Findings: []checking.Finding{finding}}})
+}
+
+func TestAnUnsavedVoteBlamesOnlyVoters(t *testing.T) {
+	logged := func(term uint64, candidate string) func(*run) {
+		return func(r *run) {
+			r.note(90, history.Observer, history.FTold, "n2", history.Told{What: history.ToldVote, Term: term, For: candidate})
+		}
+	}
+	sent := func(r *run) {
+		r.note(0, history.Controller, history.FTap, "", history.Tap{AllVote: true})
+		r.note(90, history.Observer, history.FMessage, "n2", history.Message{Type: history.MessageVote, Term: 2, To: "n1"})
+	}
+	for name, c := range map[string]struct {
+		vote  func(*run)
+		known bool
+	}{
+		"logged":                     {logged(2, "n1"), true},
+		"logged without a candidate": {logged(2, ""), true},
+		"sent":                       {sent, true},
+		"for a rival":                {logged(2, "n3"), false},
+		"in another term":            {logged(1, "n1"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := &run{t: t}
+			c.vote(r)
+			r.claim(100, "n1", 2)
+			for i, node := range []string{"n2", "n3"} {
+				at := 2000 * (i + 1)
+				r.breaks("kill", at, at+100, history.Impact{Down: []string{node}, Killed: []string{node}})
+				r.note(at+50, history.Observer, history.FStored, node, history.Stored{States: []history.HardState{{Term: 2}}})
+			}
+			h := r.history([]string{"stored"})
+			results, err := checkers.Default().Run(t.Context(), h, []string{"stored"}, checking.Options{})
+			require.NoError(t, err)
+
+			s := Of(h, results)
+			require.NotNil(t, s, results[0].Why)
+			require.Contains(t, s.Headline, "the disks hold at most 1: a vote was not stored, or it won with too few.")
+			require.NotContains(t, s.Headline, "n3")
+			require.Equal(t, c.known, strings.Contains(s.Headline, "votes by n1 and n2 in that term"), s.Headline)
+			require.Contains(t, s.Chain(), "n2 was killed")
+			require.Equal(t, !c.known, strings.Contains(s.Chain(), "n3 was killed"), s.Chain())
+		})
+	}
+}
+
+func TestTheLastSuccessOfACallThatHangs(t *testing.T) {
+	for servedAt, want := range map[int]bool{100: true, 6000: false} {
+		r := &run{t: t}
+		r.write("n2", servedAt, servedAt+10, "1").read("n2", 3000, 3010, "null")
+		r.call("n1", "write", "k", 5000, 5500, history.Info, "2", "2")
+		r.call("n3", "write", "k", 8000, 8500, history.Info, "3", "3")
+		h := r.history([]string{"recovery"})
+		var proof []checking.Evidence
+		for c := range h.Calls() {
+			if c.Kind() == history.Info {
+				proof = append(proof, checking.Evidence{Index: c.Index(), Node: c.Node(), At: c.Begin()})
+			}
+		}
+		finding := checking.NewFinding(checking.Anomaly{Name: checking.NoRecovery}, "", proof...)
+
+		s := Of(h, []checking.Result{{Verdict: checking.Invalid, Findings: []checking.Finding{finding}}})
+		require.Equal(t, want, strings.Contains(s.Chain(), "n2 answered the last successful write"), s.Chain())
+	}
 }
