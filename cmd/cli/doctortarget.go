@@ -165,4 +165,7 @@ func printStep(w io.Writer, s trial.Step) {
 			fmt.Fprintf(w, "       %s%s\n", line[0], console.EscapeLine(line[1]))
 		}
 	}
+	for _, line := range s.Log {
+		fmt.Fprintf(w, "       | %s\n", console.EscapeLine(line))
+	}
 }

@@ -75,7 +75,7 @@ func (t *Trial) tryFault(ctx context.Context, name string, f nemesis.Family) (s 
 		s.Problem = "the cluster did not recover within " + t.Test.RecoverTimeout.String() + " (--timeout)"
 		s.Bug = !slices.Contains(basicFaults, name)
 		if s.Bug {
-			s.Problem += " from this fault, or from a delayed effect of the one before it"
+			s.Problem += " from this fault (" + f.About + "), or from a delayed effect of the one before it"
 		} else {
 			s.Problem += "; check the node logs, and the arguments of a restart"
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -28,6 +29,8 @@ type Step struct {
 	Bug bool `json:"bug,omitempty"`
 	// Skipped says that the step showed nothing either way.
 	Skipped bool `json:"skipped,omitempty"`
+	// Log has the last lines of a node that has exited.
+	Log []string `json:"log,omitempty"`
 }
 
 // A Trial tries a test's target. The test must have Hands, and no other source of faults.
@@ -61,7 +64,27 @@ func (t *Trial) Run(ctx context.Context) error {
 	if runErr := <-ended; !errors.Is(runErr, context.Canceled) {
 		err = errors.Join(err, runErr)
 	}
+	if len(t.nodes) > 0 { // the error of a failed launch already quotes the node
+		err = errors.Join(err, t.reportExits())
+	}
 	return errors.Join(err, ctx.Err())
+}
+
+// reportExits reports the first exit of each node, because later ones may only follow from it. An exit is no problem in
+// itself: a server may stop on purpose under a fault.
+func (t *Trial) reportExits() error {
+	h, _, err := history.ReadDir(t.Test.Dir)
+	if err != nil {
+		return err
+	}
+	reported := map[string]bool{}
+	for _, exit := range h.Notes().Exits {
+		if !reported[exit.Node] {
+			t.Report(Step{What: exit.Node, Understood: "exited by itself", Skipped: true, Log: exit.What.Log})
+		}
+		reported[exit.Node] = true
+	}
+	return nil
 }
 
 func (t *Trial) try(ctx context.Context) error {

@@ -99,3 +99,25 @@ func TestAnUnusualFaultThatBreaksTheSystemIsNotBlamedOnTheFile(t *testing.T) {
 		require.True(t, last.Bug)
 	})
 }
+
+func TestANodeThatExitsIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{NoRestart: true})
+		test, err := sunder.WithDefaults(harness.Test{
+			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
+			Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
+		})
+		require.NoError(t, err)
+		var steps []Step
+		crash := nemesis.Default()["kill"]
+		trial := Trial{
+			Test: &test, Families: nemesis.Families{"crash": crash}, Report: func(s Step) { steps = append(steps, s) },
+		}
+		require.NoError(t, trial.Run(t.Context()))
+
+		fault, exit := steps[len(steps)-2], steps[len(steps)-1]
+		require.Contains(t, fault.Problem, crash.About)
+		require.Contains(t, fault.What, exit.What)
+		require.Equal(t, "exited by itself", exit.Understood)
+	})
+}
