@@ -17,8 +17,8 @@ type Hang struct {
 	// Lines are the node's most frequent log lines after Since, when the cluster last acknowledged a write.
 	Since time.Duration  `json:"since_ns"`
 	Lines []RepeatedLine `json:"lines,omitempty"`
-	// Stacks are the distinct stacks of its dump, the blocked ones first. Text is the start of a dump in an unknown
-	// format, and Err says why the dump is missing or incomplete.
+	// Stacks are the distinct stacks of its dump, the unanswered and blocked ones first. Text is the start of a dump in
+	// an unknown format, and Err says why the dump is missing or incomplete.
 	Stacks []Stack `json:"stacks,omitempty"`
 	Text   string  `json:"text,omitempty"`
 	Err    string  `json:"err,omitempty"`
@@ -36,6 +36,8 @@ type Stack struct {
 	State string `json:"state"` // their state
 	// Blocked says that they wait for a lock or to send on a channel, which idle ones seldom do.
 	Blocked bool `json:"blocked,omitempty"`
+	// Unanswered says that they are inside the functions of a kind of call that times out.
+	Unanswered bool `json:"unanswered,omitempty"`
 	// Frames are the calls, from the innermost one outside the language's runtime and its locks. There is at least one.
 	Frames []Frame `json:"frames"`
 }

@@ -81,7 +81,7 @@
 //	PartHasher           comparing further state, such as sessions
 //	VoterReporter        recording changes of the voters that the server makes itself
 //	LogCompactor         scenarios that force a snapshot transfer
-//	OperationLocator     searches that hold a server inside its operations
+//	OperationLocator     searches that hold a server inside its operations, and the stacks of a call that hangs
 //	StorageReader        Raft's rules on disk
 //	LoadParser           checking that a restarted member loaded what it had stored
 //	Tappable             Raft's rules on the wire (RaftMessages)

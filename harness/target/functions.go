@@ -7,6 +7,9 @@ type OperationLocator interface {
 	// OperationFunctions returns words by the name of an operation. A goroutine is inside the operation if the name of
 	// one of its callers contains a word, such as "mvcc.(*store).compact". Letter case does not matter. A word may also
 	// be the whole name of a failpoint that only this operation passes.
+	//
+	// The name may also be "call:" and an operation of a workload, such as "call:read". Its words, in their exact letter
+	// case, name the functions that serve such a call. If those calls hang, a report shows their stacks first.
 	OperationFunctions() map[string][]string
 }
 

@@ -10,13 +10,17 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/hang"
 )
 
-// addHang adds to the headline where nodes were blocked or, if none was, what they logged most often.
+// addHang adds to the headline where unanswered calls waited, and where nodes were blocked or, if none was, what they
+// logged most often.
 func (s *Story) addHang(notes *history.Notes) {
 	const mostPlaces, mostText, leastRepeats = 2, 200, 3
 	var places []string
-	for _, g := range hang.Groups(notes.Hangs) {
-		if g.Blocked && len(places) < mostPlaces {
-			places = append(places, foreign.Printable(g.Place()+" at "+prose.List(g.Nodes), mostText))
+	for i, g := range hang.Groups(notes.Hangs) {
+		place := foreign.Printable(g.Place()+" at "+prose.List(g.Nodes), mostText)
+		if i == 0 && g.Unanswered {
+			s.Headline += fmt.Sprintf(" Unanswered calls waited in %s.", place)
+		} else if g.Blocked && len(places) < mostPlaces {
+			places = append(places, place)
 		}
 	}
 	if places != nil {

@@ -14,6 +14,7 @@ func TestAHangInTheHeadline(t *testing.T) {
 	for want, h := range map[string]history.Hang{
 		" Blocked at the end: store.flush (log.go:4) at n2.":                                     {Lines: lines, Stacks: []history.Stack{{Blocked: true, Frames: frames}}},
 		` After the last acknowledged write, n2 logged 49 lines like "failed to clear the log".`: {Lines: lines, Stacks: []history.Stack{{Frames: frames}}},
+		" Unanswered calls waited in store.flush (log.go:4) at n2.":                              {Stacks: []history.Stack{{Unanswered: true, Frames: frames}}},
 		"": {Lines: []history.RepeatedLine{{Count: 1, Line: "started"}}},
 	} {
 		var s Story

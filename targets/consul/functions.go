@@ -19,5 +19,18 @@ func (t *Target) OperationFunctions() map[string][]string {
 		"leave":               {"(*Raft).appendConfigurationEntry", "(*Server).revokeLeadership", "(*Server).Shutdown"},
 		"shut-down":           {"(*Server).Shutdown"},
 		"start":               {"consul.NewServer"},
+
+		// These are the RPC endpoints, which a call passes both at the member that was asked and at the leader.
+		"call:read":         {"(*KVS).Get"},
+		"call:write":        {"(*KVS).Apply"},
+		"call:cas":          {"(*KVS).Apply"},
+		"call:txn":          {"consul.(*Txn)."},
+		"call:grant":        {"(*Session).Apply"},
+		"call:revoke":       {"(*Session).Apply"},
+		"call:keepalive":    {"(*Session).Renew"},
+		"call:tree-read":    {"(*KVS).Get", "(*KVS).List", "(*Txn).Read"},
+		"call:tree-write":   {"(*KVS).Apply"},
+		"call:tree-txn":     {"(*Txn).Apply"},
+		"call:tree-session": {"(*Session).Apply"},
 	})
 }

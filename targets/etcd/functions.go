@@ -2,8 +2,8 @@ package etcd
 
 import "github.com/sunder-dev/sunder/targets/internal/libraries"
 
-// OperationFunctions implements [target.OperationLocator] for 3.5 and later. It names the functions that do the work,
-// and not the handlers of requests, whose first failpoints only check permissions.
+// OperationFunctions implements [target.OperationLocator] for 3.5 and later. For internal operations, it names the
+// functions that do the work, and not the handlers of requests, whose first failpoints only check permissions.
 func (t *Target) OperationFunctions() map[string][]string {
 	return libraries.EtcdRaftFunctions.And(libraries.Functions{
 		"load": {
@@ -34,5 +34,19 @@ func (t *Target) OperationFunctions() map[string][]string {
 		"leave":               {"(*EtcdServer).applyConfChange", "(*EtcdServer).Cleanup", "(*raftNode).onStop"},
 		"shut-down":           {"embed.(*Etcd).Close", "(*EtcdServer).Cleanup", "(*raftNode).onStop"},
 		"start":               {"etcdserver.NewServer", "(*EtcdServer).Start", "(*EtcdServer).publish"},
+
+		// gRPC's generated handlers, such as _KV_Put_Handler, are in the stack from the first interceptor on.
+		"call:read":      {"_KV_Range_"},
+		"call:range":     {"_KV_Range_"},
+		"call:write":     {"_KV_Put_"},
+		"call:put":       {"_KV_Put_"},
+		"call:delete":    {"_KV_DeleteRange_"},
+		"call:cas":       {"_KV_Txn_"},
+		"call:txn":       {"_KV_Txn_"},
+		"call:compact":   {"_KV_Compact_"},
+		"call:grant":     {"_Lease_LeaseGrant_"},
+		"call:revoke":    {"_Lease_LeaseRevoke_"},
+		"call:ttl":       {"_Lease_LeaseTimeToLive_"},
+		"call:keepalive": {"(*EtcdServer).LeaseRenew"}, // its handler also waits on idle streams
 	})
 }

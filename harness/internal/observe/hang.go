@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 	"github.com/sunder-dev/sunder/harness/internal/stacks"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 const (
@@ -35,7 +36,7 @@ func (o *Observer) RecordHang(ctx context.Context, cluster *control.Cluster, dir
 	defer cancel()
 	dumps := cluster.DumpStacks(ctx)
 	for _, name := range cluster.Nodes() {
-		o.recordDump(name, hangs[name], dumps[name], dir)
+		o.recordDump(name, hangs[name], dumps[name], cluster.Members(), dir)
 	}
 }
 
@@ -50,18 +51,24 @@ func (o *Observer) RecordLiveHang(ctx context.Context, cluster *control.Cluster,
 	}
 	hangs := o.outage.hangs(members)
 	for _, name := range members {
-		o.recordDump(name, hangs[name], control.StackDump{Text: texts[name]}, dir)
+		o.recordDump(name, hangs[name], control.StackDump{Text: texts[name]}, members, dir)
 	}
 }
 
-func (o *Observer) recordDump(name string, hang history.Hang, dump control.StackDump, dir string) {
+// recordDump marks the stacks of calls that time out at any of the members, because a member may forward a call.
+func (o *Observer) recordDump(name string, hang history.Hang, dump control.StackDump, members []string, dir string) {
 	err := dump.Err
 	if len(dump.Text) > 0 {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, history.DumpFile(name)), dump.Text, 0o644))
 	} else if err == nil {
 		err = errors.New("it printed nothing")
 	}
-	if hang.Stacks = stacks.Parse(dump.Text); len(hang.Stacks) == 0 {
+
+	var words []string
+	if locator, ok := o.target.(target.OperationLocator); ok {
+		words = o.outage.hungFunctions(locator.OperationFunctions(), members)
+	}
+	if hang.Stacks = stacks.Parse(dump.Text, words...); len(hang.Stacks) == 0 {
 		hang.Text = foreign.Clip(string(dump.Text), maxDumpText)
 	}
 	if err != nil {

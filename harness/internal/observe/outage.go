@@ -19,6 +19,7 @@ type outage struct {
 	invoked       map[int]time.Duration // by process
 	writing       map[int]bool          // by process: whether its last call must be committed
 	unresponsive  map[string]bool       // see [history.Hang]
+	timedOut      map[callKind]bool     // whether the last call of a kind timed out
 	stuck         []string              // the members that have failed a probe
 	notServing    bool
 	healed, wrote time.Duration               // the start of the heal phase, and the last acknowledged write
@@ -26,10 +27,13 @@ type outage struct {
 	repeats       map[string]*nodelog.Repeats // since then, by node
 }
 
+// callKind stands for the calls of one operation at one node.
+type callKind struct{ node, f string }
+
 func newOutage() *outage {
 	return &outage{
 		invoked: map[int]time.Duration{}, writing: map[int]bool{}, unresponsive: map[string]bool{},
-		repeats: map[string]*nodelog.Repeats{},
+		timedOut: map[callKind]bool{}, repeats: map[string]*nodelog.Repeats{},
 	}
 }
 
@@ -47,6 +51,7 @@ func (o *outage) see(e history.Event) {
 	default:
 		o.unresponsive[e.Node] = e.Kind != history.OK &&
 			(e.At-o.invoked[e.Process] >= o.test.OpTimeout/2 || o.unresponsive[e.Node] && o.byCanary(e))
+		o.timedOut[callKind{e.Node, e.F}] = o.unresponsive[e.Node]
 		delete(o.invoked, e.Process)
 		defer delete(o.writing, e.Process)
 		if !o.writing[e.Process] {
@@ -102,6 +107,18 @@ func (o *outage) writesFail() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.writeFailed
+}
+
+// hungFunctions selects from the result of a target.OperationLocator the words for calls that time out at some members.
+func (o *outage) hungFunctions(functions map[string][]string, members []string) (words []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for kind, timedOut := range o.timedOut {
+		if timedOut && slices.Contains(members, kind.node) {
+			words = append(words, functions["call:"+kind.f]...)
+		}
+	}
+	return words
 }
 
 // logged counts a line of a node's log.

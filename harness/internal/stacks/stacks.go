@@ -34,12 +34,13 @@ var (
 	runtimeFunc = regexp.MustCompile(`^(runtime\.|internal/|sync\.|jdk\.internal\.|java\.util\.concurrent\.locks\.)`)
 )
 
-// Parse returns the distinct stacks of a dump: first the blocked ones, and then the most frequent. It skips other
-// lines, and the threads of the runtime itself.
-func Parse(dump []byte) []history.Stack {
+// Parse returns the distinct stacks of a dump: first the unanswered and blocked ones, and then the most frequent. It
+// skips other lines, and the threads of the runtime itself. A stack is unanswered if the name of one of its functions
+// contains one of the words.
+func Parse(dump []byte, words ...string) []history.Stack {
 	var all []history.Stack
 	positions := map[string]int{}
-	for s := range threads(string(dump)) {
+	for s := range threads(string(dump), words) {
 		if len(s.Frames) == 0 {
 			continue
 		}
@@ -50,7 +51,7 @@ func Parse(dump []byte) []history.Stack {
 		all[positions[id]].Count++
 	}
 	weight := func(s history.Stack) int {
-		if s.Blocked {
+		if s.Unanswered || s.Blocked {
 			return math.MaxInt
 		}
 		return s.Count
@@ -60,7 +61,7 @@ func Parse(dump []byte) []history.Stack {
 }
 
 // threads yields the stack of each goroutine or thread, and some without frames.
-func threads(dump string) iter.Seq[history.Stack] {
+func threads(dump string, words []string) iter.Seq[history.Stack] {
 	return func(yield func(history.Stack) bool) {
 		var s history.Stack
 		previous := ""
@@ -72,6 +73,8 @@ func threads(dump string) iter.Seq[history.Stack] {
 				s = history.Stack{State: foreign.Clip(state, maxText), Blocked: blockedState.MatchString(state)}
 			} else if function, at, ok := frame(previous, line); ok && s.State != "" {
 				s.Blocked = s.Blocked || lockFunc.MatchString(function)
+				names := func(word string) bool { return strings.Contains(function, word) }
+				s.Unanswered = s.Unanswered || slices.ContainsFunc(words, names)
 				if !runtimeFunc.MatchString(function) && len(s.Frames) < maxFrames {
 					s.Frames = append(s.Frames, history.Frame{Func: foreign.Clip(function, maxText), At: foreign.Clip(at, maxText)})
 				}

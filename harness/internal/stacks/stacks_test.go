@@ -71,3 +71,20 @@ func TestALongDumpKeepsItsBlockedStacks(t *testing.T) {
 	require.Len(t, all, maxStacks)
 	require.True(t, all[0].Blocked)
 }
+
+func TestALongDumpKeepsTheStacksOfUnansweredCalls(t *testing.T) {
+	var dump []byte
+	for i := range maxStacks {
+		dump = fmt.Appendf(dump, "goroutine 1 [select]:\nmain.f()\n\tmain.go:%d\n", i)
+	}
+	dump = append(dump, "goroutine 2 [chan receive]:\n"...)
+	for range maxFrames {
+		dump = append(dump, "main.wait()\n\tmain.go:1\n"...)
+	}
+	dump = append(dump, "main.serveCompact()\n\tmain.go:2\n"...)
+
+	all := Parse(dump, "servePut", "serveCompact")
+	require.Equal(t, "main.wait", all[0].Frames[0].Func)
+	require.True(t, all[0].Unanswered)
+	require.False(t, all[1].Unanswered)
+}

@@ -23,8 +23,8 @@ func (g Group) Place() string {
 	return fmt.Sprintf("%s (%s)", path.Base(g.Frames[0].Func), path.Base(g.Frames[0].At))
 }
 
-// Groups returns the distinct stacks of all nodes. Blocked ones come first, and within each kind those that only
-// unresponsive nodes have.
+// Groups returns the distinct stacks of all nodes. A few stacks of unanswered calls come first. Of the rest, blocked
+// ones come first, and within each kind those that only unresponsive nodes have.
 //
 // A dump does not say who holds a lock. But only one goroutine can be past a lock, while all others queue up before it,
 // so the rarest blocked stacks come first. Of the others the commonest do, because requests pile up where they hang.
@@ -50,8 +50,20 @@ func Groups(hangs []history.Said[history.Hang]) []Group {
 		return cmp.Or(trueFirst(a.Blocked, b.Blocked), trueFirst(a.unresponsive, b.unresponsive),
 			trueFirst(!a.responsive, !b.responsive), byCount)
 	})
-	return all
+
+	var first, rest []Group
+	for _, g := range all {
+		if g.Unanswered && len(first) < mostUnanswered {
+			first = append(first, g)
+		} else {
+			rest = append(rest, g)
+		}
+	}
+	return append(first, rest...)
 }
+
+// mostUnanswered keeps the blocked stacks in sight when a deadlock makes every kind of call hang.
+const mostUnanswered = 3
 
 func trueFirst(a, b bool) int {
 	switch {

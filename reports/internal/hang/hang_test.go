@@ -24,3 +24,18 @@ func TestLikelyCausesComeFirst(t *testing.T) {
 	}
 	require.Equal(t, []string{"holder[n2] 1", "queue[n2] 40", "generator[n1 n2] 1", "contended[n1] 1", "requests[n2] 9", "timer[n2] 1", "idle[n1 n2] 90"}, got)
 }
+
+func TestAFewUnansweredStacksPrecedeTheBlockedOnes(t *testing.T) {
+	stacks := []history.Stack{
+		{Count: 90, Frames: []history.Frame{{Func: "idle"}}},
+		{Count: 1, Blocked: true, Frames: []history.Frame{{Func: "holder"}}},
+	}
+	for i, function := range []string{"compact", "txn", "put", "range"} {
+		stacks = append(stacks, history.Stack{Count: 1 + i, Unanswered: true, Frames: []history.Frame{{Func: function}}})
+	}
+	var got []string
+	for _, g := range Groups([]history.Said[history.Hang]{{Node: "n1", What: history.Hang{Stacks: stacks}}}) {
+		got = append(got, g.Frames[0].Func)
+	}
+	require.Equal(t, []string{"range", "put", "txn", "holder", "idle", "compact"}, got)
+}
