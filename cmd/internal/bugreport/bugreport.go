@@ -5,6 +5,7 @@
 package bugreport
 
 import (
+	"bufio"
 	"embed"
 	"fmt"
 	"io"
@@ -139,14 +140,35 @@ func (i issue) Part(name string) (string, error) {
 	return strings.TrimSpace(b.String()), err
 }
 
-// Describe is [Step] with the files and lines of the failpoints at which the run has caught goroutines.
-func (i issue) Describe(s fault.Scheduled) string { return describe(i.Test.Target, s, i.Faults) }
+// Describe is [Step] with its time, and the files and lines of the failpoints that the run has recorded.
+func (i issue) Describe(s fault.Scheduled) string {
+	return fmt.Sprintf("At %v: %s.", time.Duration(s.At).Round(time.Millisecond), describe(i.Test.Target, s, i.Faults))
+}
+
+// maxStack limits the lines that are quoted from the start of a crash.
+const maxStack = 50
+
+// Stack returns a node's log from an alarm on, because the history has no files and lines of a stack. It returns
+// nothing if the log is gone, or lacks the alarm.
+func (i issue) Stack(a history.Said[history.Alarm]) (lines []string) {
+	log, err := os.OpenInRoot(filepath.Join(i.Dir, history.LogDir), a.Node+".log")
+	if err != nil {
+		return nil
+	}
+	defer log.Close()
+	for s := bufio.NewScanner(log); len(lines) < maxStack && s.Scan(); {
+		if lines != nil || strings.Contains(s.Text(), a.What.Line) {
+			lines = append(lines, s.Text())
+		}
+	}
+	return lines
+}
 
 // maxSpan limits the characters of a code span.
-const maxSpan = 200
+const maxSpan = 400
 
 // maxLine limits the characters of a line in a fence.
-const maxLine = 3000
+const maxLine = 5000
 
 // code returns text as a code span.
 func code(text string) string {
@@ -185,9 +207,9 @@ func wrap(text string) string {
 	return strings.ReplaceAll(row.ReplaceAllString(text, "$1$2\n   "), "\n   \n", "\n")
 }
 
-// secretValue matches a value after a name that suggests a secret.
+// secretValue matches a value after a name that suggests a secret, but not the line in token.go:12.
 var secretValue = regexp.MustCompile(`(?i)((?:secret|passw|private.key|api.?key|token|encrypt\b|authorization|cookie)` +
-	`[\w.-]*\\?"?(?:=|: ?))(?:\\?"(?:[^"\\\n]|\\.)*"?|(?:bearer |basic )?[^\s,"]+)`)
+	`(?:[\w.-]*(?:=|\\?":|: )|[\w-]*:) *)(?:\\?"(?:[^"\\\n]|\\.)*"?|(?:bearer |basic )?[^\s,"]+)`)
 
 // userInfo matches the credentials in a URL.
 var userInfo = regexp.MustCompile(`://[^/\s@]+@`)

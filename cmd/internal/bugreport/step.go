@@ -27,8 +27,8 @@ func describe(target string, s fault.Scheduled, recorded []history.Fault) string
 		data := action{Action: a, Step: s, First: i == 0, Server: server, recorded: recorded}
 		_ = json.Unmarshal(a.With, &data.Unsaid) // there may be no settings
 		phrase := cmp.Or(phrases.Lookup(a.Kind), phrases.Lookup("any other action"))
-		for _, t := range []*template.Template{phrases.Lookup("before a phrase"), phrase, phrases.Lookup("after a phrase")} {
-			_ = t.Execute(&b, data) // neither the builder nor a method returns an error
+		for _, name := range []string{"before a phrase", phrase.Name(), "after a phrase"} {
+			_ = phrases.ExecuteTemplate(&b, name, data) // neither the builder nor a method returns an error
 		}
 	}
 	return foreign.Printable(mask(b.String()), maxLine)
@@ -45,7 +45,7 @@ type action struct {
 }
 
 // For returns how long the action lasts.
-func (a action) For() time.Duration { return time.Duration(a.Step.For) }
+func (a action) For() time.Duration { return time.Duration(a.Step.For).Round(time.Millisecond) }
 
 // Setting returns the value of a setting, or "", and removes it from Unsaid.
 func (a action) Setting(name string) string {
