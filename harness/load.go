@@ -54,7 +54,7 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 	env.StopFaults, env.WarmUp, env.FailedFast, env.CompleteView = cancel, p.warmUp, p.status.failedFast, p.completeView
 	// A probe may outlast the time for faults, or a cluster that gets stuck shortly before would never be judged.
 	env.Probe = func(members []string, undisturbed func() bool) { p.probe(loading, members, undisturbed) }
-	running := env.Start(ctx, whole, t.Lanes, t.rounds(), t.Deeds)
+	running := env.Start(ctx, whole, t.Lanes, t.Schedule, t.rounds(), t.Deeds)
 	if t.Hands != nil {
 		running.Serve(ctx, t.Hands.driver)
 	}

@@ -2,7 +2,6 @@ package harness
 
 import (
 	"encoding/json"
-	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -179,20 +178,12 @@ func (t *Test) scheduled() []fault.Scheduled {
 	return t.Schedule.Faults
 }
 
-// rounds returns the faults of a valid schedule, with their repetitions.
-func (t *Test) rounds() []fault.Scheduled {
-	all := slices.Clone(t.scheduled())
+// rounds returns how often a valid schedule is played.
+func (t *Test) rounds() int {
 	if t.Schedule == nil || t.Schedule.Every == 0 {
-		return all
+		return 1
 	}
-	every := t.Schedule.Every
-	for start := every; time.Duration(start+every) <= t.faultTime(); start += every {
-		for _, f := range t.Schedule.Faults {
-			f.At += start
-			all = append(all, f)
-		}
-	}
-	return all
+	return max(1, int(t.faultTime()/time.Duration(t.Schedule.Every)))
 }
 
 // faultTime is how long faults are injected, counted from the start of the load.

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fault"
@@ -49,10 +49,12 @@ func (all Families) ReadSchedule(path string) (*fault.Schedule, error) {
 //
 //	at 5s isolate leader for 3s
 //	when leader-elected kill leader for 500ms
-//	when write-acknowledged/300ms pause n1,n3 for 2s
+//	after 1s when write-acknowledged/300ms pause n1,n3 for 2s while n1 leads
 //
-// A sentence has a time or a trigger, a fault (a family, a variant, or "family:variant"), an optional target selector
-// or list of nodes, and a duration.
+// A sentence has a time, a trigger or both, a fault (a family, a variant, or "family:variant"), an optional target
+// selector or list of nodes, a duration, and optionally the node that stands for the leader.
+//
+// The text may also be a reproducer, whose field "schedule" is then read.
 func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 	var err error
 	converted := text
@@ -65,7 +67,15 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 	if err := json.Compact(&compact, converted); err != nil {
 		return nil, err
 	}
-	document := compact.Bytes()
+	document, path := compact.Bytes(), "faults"
+	var reproducer struct{ Finding, Schedule json.RawMessage }
+	isReproducer := json.Unmarshal(document, &reproducer) == nil && reproducer.Finding != nil
+	if isReproducer {
+		if reproducer.Schedule == nil {
+			return nil, errors.New("this reproducer has no schedule; run it with 'sunder repeat'")
+		}
+		document, path = reproducer.Schedule, "schedule.faults"
+	}
 	if err := checkLengths(document); err != nil {
 		return nil, err
 	}
@@ -78,7 +88,7 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 	if err := strictly(document, &raw); err != nil {
 		return nil, err
 	}
-	s := &fault.Schedule{Version: fault.ScheduleVersion, Nodes: raw.Nodes, Every: raw.Every}
+	s := &fault.Schedule{Version: fault.ScheduleVersion, Nodes: raw.Nodes, Every: raw.Every, Required: isReproducer}
 	if raw.Version != nil {
 		s.Version = *raw.Version
 	}
@@ -91,7 +101,7 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 			err = cmp.Or(missingUnit(f), strictly(f, &item))
 		}
 		if err != nil {
-			return nil, faultError(text, i, err)
+			return nil, faultError(text, path, i, err)
 		}
 		s.Faults = append(s.Faults, item)
 	}
@@ -140,9 +150,9 @@ func missingUnit(fault json.RawMessage) error {
 }
 
 // faultError adds the fault's number to err, and its line unless the text is too large for the YAML parser.
-func faultError(text []byte, i int, err error) error {
+func faultError(text []byte, path string, i int, err error) error {
 	if doc, tooLarge := yamlfile.Parse("", text); tooLarge == nil {
-		if line, _ := doc.Locate(fmt.Sprintf("faults[%d]", i)); line > 0 {
+		if line, _ := doc.Locate(fmt.Sprintf("%s[%d]", path, i)); line > 0 {
 			return fmt.Errorf("line %d: fault %d: %w", line, i+1, err)
 		}
 	}
@@ -155,40 +165,34 @@ func strictly(text []byte, into any) error {
 	return d.Decode(into)
 }
 
-// parseSentence reads "at 5s isolate leader for 3s".
+// sentence matches "at 5s when leader-elected kill n1 for 3s while n1 leads".
+var sentence = regexp.MustCompile(
+	`^(?:(at|after) (\S+) )?(?:when (\S+) )?(\S+)(?: (\S+))? for (\S+)(?: while (\S+) leads)?$`)
+
 func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
-	words := strings.Fields(text)
 	bad := func(err error) (fault.Scheduled, error) { return s, fmt.Errorf("%q: %w", text, err) }
-	n := len(words)
-	if n < 5 || n > 6 || words[n-2] != "for" {
+	words := strings.Fields(text)
+	if len(words) >= 5 && !slices.Contains([]string{"at", "after", "when"}, words[0]) {
+		return bad(fmt.Errorf(`a fault must begin with "at", "after" or "when", got %q`, words[0]))
+	}
+	parts := sentence.FindStringSubmatch(strings.Join(words, " "))
+	if parts == nil || parts[1]+parts[3] == "" {
 		return bad(errors.New(`a fault is written like "at 5s isolate leader for 3s" or "when leader-elected kill for 1s"`))
 	}
-	switch words[0] {
-	case "at":
-		at, err := time.ParseDuration(words[1])
-		if err != nil {
-			return bad(err)
-		}
-		s.At = fault.Duration(at)
-	case "when":
-		t, err := fault.ParseTrigger(words[1])
+	at, trigger, what, sel, hold := parts[2], parts[3], parts[4], parts[5], parts[6]
+
+	s = fault.Scheduled{Lane: "schedule", Relative: parts[1] == "after", Leader: parts[7]}
+	if err := cmp.Or(s.At.UnmarshalText([]byte(cmp.Or(at, "0s"))), s.For.UnmarshalText([]byte(hold))); err != nil {
+		return bad(err)
+	}
+	if trigger != "" {
+		t, err := fault.ParseTrigger(trigger)
 		if err != nil {
 			return bad(err)
 		}
 		s.When = &t
-	default:
-		return bad(fmt.Errorf(`a fault must begin with "at" or "when", got %q`, words[0]))
 	}
-	hold, err := time.ParseDuration(words[n-1])
-	if err != nil {
-		return bad(err)
-	}
-	sel := ""
-	if n == 6 {
-		sel = words[3]
-	}
-	s.For, s.Lane = fault.Duration(hold), "schedule"
-	pick, err := all.Pick(words[2], sel)
+	pick, err := all.Pick(what, sel)
 	if err != nil {
 		return bad(err)
 	}

@@ -149,12 +149,18 @@ func vetoIncomplete(notes *history.Notes) (checking.Reason, string) {
 // vetoFaults requires that faults were confirmed. A few may report that they did nothing. More may if they
 // were chosen at random, because the user did not ask for them, and a busy cluster refuses many operations.
 func vetoFaults(notes *history.Notes, excuses *excuse.Ledger) string {
+	if why := vetoSteps(notes, excuses); why != "" {
+		return why
+	}
+
 	var unconfirmed []string
 	acted, nothing, asked := 0, 0, 0
 	for _, f := range notes.Faults {
 		switch {
 		case f.Confirmed:
 			acted++
+			continue
+		case f.Step > 0:
 			continue
 		case f.Nothing:
 			nothing++
@@ -169,6 +175,28 @@ func vetoFaults(notes *history.Notes, excuses *excuse.Ledger) string {
 	if n := len(unconfirmed); n > 0 && (n > nothing || !excuse.FewIdleFaults(acted, n, asked)) {
 		return fmt.Sprintf("%d of %s had no confirmed effect: %s; longer faults (--hold) and more load (--rate) are easier "+
 			"to confirm", n, prose.Count(len(notes.Faults), "fault"), strings.Join(unconfirmed[:min(n, 3)], "; "))
+	}
+	return ""
+}
+
+// vetoSteps requires that each step of a reproducer has had its full effect in enough of its rounds.
+func vetoSteps(notes *history.Notes, excuses *excuse.Ledger) string {
+	rounds := map[int]int{}
+	missed := map[int][]history.Fault{}
+	for _, f := range notes.Faults {
+		rounds[f.Step]++
+		if f.Step > 0 && (!f.Confirmed || f.Lesser != "") {
+			missed[f.Step] = append(missed[f.Step], f)
+			excuses.Count(excuse.IdleRound, f.Index)
+		}
+	}
+
+	for _, step := range slices.Sorted(maps.Keys(missed)) {
+		first := missed[step][0]
+		if acted := rounds[step] - len(missed[step]); !excuse.EnoughRounds(acted, rounds[step]) {
+			return fmt.Sprintf("step %d (%s) acted in %d of %s: %s", step, prose.Quote(first.F), acted,
+				prose.Count(rounds[step], "round"), prose.Quote(orElse(first.Lesser, first.Err)))
+		}
 	}
 	return ""
 }

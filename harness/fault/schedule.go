@@ -25,11 +25,13 @@ type Schedule struct {
 	// Nodes names the members. If it is given, the cluster must have exactly these.
 	Nodes []string `json:"nodes,omitempty"`
 	// Every repeats the faults with this period, for as long as a whole round fits into the load. By default they
-	// happen once.
+	// happen once. A fault that is not due by the end of its round is left out of that round.
 	Every Duration `json:"every,omitempty"`
 	// Faults lists the faults. In a file, each may also be a sentence, such as "at 5s isolate leader for 3s". See
 	// docs/reference/runs.md#schedules.
 	Faults []Scheduled `json:"faults"`
+	// Required says that a run is unknown unless each fault acts, as the steps of a reproducer must.
+	Required bool `json:"-"`
 }
 
 // Scheduled is one fault of a schedule.
@@ -39,6 +41,8 @@ type Scheduled struct {
 	// At is when the fault is injected, counted from the start of the load. If When is set, At is when the wait for
 	// that event starts.
 	At Duration `json:"at"`
+	// Relative counts At from the moment at which the previous fault of the list began. If that is left out, so is this.
+	Relative bool `json:"relative,omitempty"`
 	// When is an optional trigger to wait for, such as "leader-elected" or, with a delay, "write-acknowledged/300ms".
 	When *Trigger `json:"when,omitempty"`
 	// For is how long the fault is held.
@@ -136,6 +140,9 @@ func (s *Schedule) Check(kinds ActionKinds, l Layout, until time.Duration) error
 	if err := s.checkPeriod(until); err != nil {
 		errs = append(errs, err)
 	}
+	if s.Faults[0].Relative {
+		errs = append(errs, errors.New("the first fault of the schedule cannot come after another one"))
+	}
 	for i, f := range s.Faults {
 		if err := f.check(kinds, l, until); err != nil {
 			errs = append(errs, fmt.Errorf("fault %d of the schedule: %w", i+1, err))
@@ -147,8 +154,6 @@ func (s *Schedule) Check(kinds ActionKinds, l Layout, until time.Duration) error
 func (s *Schedule) checkPeriod(until time.Duration) error {
 	switch {
 	case s.Every == 0:
-	case slices.ContainsFunc(s.Faults, func(f Scheduled) bool { return f.When != nil }):
-		return errors.New(`a schedule with "every" cannot have triggers`)
 	case s.Every < 0 || slices.ContainsFunc(s.Faults, func(f Scheduled) bool { return f.At+f.For > s.Every }):
 		return fmt.Errorf(`all faults must end within "every", which is %v`, time.Duration(s.Every))
 	case int(until/time.Duration(s.Every)) > limits.Faults/len(s.Faults):
@@ -161,8 +166,8 @@ func (f Scheduled) check(kinds ActionKinds, l Layout, until time.Duration) error
 	switch {
 	case f.Fault == nil && f.Pick == nil:
 		return errors.New("it names no fault")
-	case f.Leader != "" && (f.Fault == nil || !slices.Contains(l.Nodes, f.Leader)):
-		return fmt.Errorf(`"leader" needs a fault with actions, and one of the nodes %v; got %q`, l.Nodes, f.Leader)
+	case f.Leader != "" && !slices.Contains(l.Nodes, f.Leader):
+		return fmt.Errorf(`"leader" must be one of the nodes %v, got %q`, l.Nodes, f.Leader)
 	case f.At < 0 || f.For <= 0:
 		return fmt.Errorf(`"at" must not be negative and "for" must be positive, got %v and %v`,
 			time.Duration(f.At), time.Duration(f.For))

@@ -214,6 +214,8 @@ type FaultEvent struct {
 	Evidence json.RawMessage `json:"evidence,omitempty"` // the observed effect, in the outcome of the injection
 	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
 	Randomized bool `json:"randomized,omitempty"`
+	// Step is the fault's number among the steps of a reproducer, from 1. Only the invoke event has it.
+	Step int `json:"step,omitempty"`
 	// Orderly says whether the fault is a graceful transfer or maintenance, as opposed to a failure. Only the invoke
 	// event has it. In Go, see [Fault.Maintenance].
 	Orderly *bool `json:"orderly,omitempty"`

@@ -58,6 +58,9 @@ func FewIdleFaults(acted, idle, requested int) bool {
 	return acted >= max(3, 2*idle) && requested <= max(1, (acted+idle)/10)
 }
 
+// EnoughRounds decides [IdleRound] for a step that acted in some of its rounds.
+func EnoughRounds(acted, rounds int) bool { return 4*acted >= rounds }
+
 // IsRare decides [RareOperation] for an operation with some of a run's calls.
 func IsRare(calls, all int, firstWorkload bool) bool { return !firstWorkload || 100*calls < all }
 

@@ -254,6 +254,15 @@ var (
 		Period:   "one fault in ten, or one in three random ones, if at least three took effect",
 		Why:      "A busy cluster refuses some maintenance, and a failpoint may not be reached.",
 	})
+	IdleRound = rule(Rule{
+		Name:     "idle-round",
+		Checkers: []string{"progress"},
+		Event:    "a step of a reproducer does not act in one of its rounds",
+		Anomaly:  "the fault is not confirmed",
+		Node:     "any",
+		Period:   "any round, if that step has its full effect in a quarter of them",
+		Why:      "A step that waits for an event or a failpoint misses some rounds, also where it shows the bug.",
+	})
 	RareOperation = rule(Rule{
 		Name:     "rare-operation",
 		Checkers: []string{"stats"},

@@ -75,10 +75,10 @@ type Group struct {
 	all, series sync.WaitGroup
 }
 
-// Start runs fault streams, and scheduled faults with the given kinds of actions, until ctx ends. A fault that has just
-// begun may be held for longer, unless the context of the whole run ends too.
+// Start runs fault streams, and some rounds of a schedule with the given kinds of actions, until ctx ends. The schedule
+// may be nil. A fault that has just begun may be held for longer, unless the context of the whole run ends too.
 func (e *Env) Start(
-	ctx, whole context.Context, specs []fault.Stream, scheduled []fault.Scheduled, kinds fault.ActionKinds,
+	ctx, whole context.Context, specs []fault.Stream, schedule *fault.Schedule, rounds int, kinds fault.ActionKinds,
 ) *Group {
 	g := &Group{env: e}
 	for i, spec := range specs {
@@ -97,10 +97,10 @@ func (e *Env) Start(
 			}
 		})
 	}
-	names := &renaming{}
-	for i, f := range scheduled {
+	for i, d := range scheduledDrivers(schedule, rounds, kinds) {
 		g.add(randomSchedule+uint64(i), func(s *faultStream) {
-			scheduledDriver{stream: s, fault: f, kinds: kinds, names: names}.run(ctx, whole)
+			d.stream = s
+			d.run(ctx, whole)
 		})
 	}
 	return g

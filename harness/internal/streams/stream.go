@@ -34,6 +34,7 @@ type faultStream struct {
 	faults     *ledgerAccount
 	rand       *rand.Rand
 	randomized bool // see [history.FaultEvent].Randomized; true for streams with a director
+	step       int  // see [history.FaultEvent].Step
 }
 
 // Result is the result of injecting a fault.
@@ -49,7 +50,7 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 	impact, err := kinds.Impact(f.Fault, slices.Concat(c.Nodes(), control.ExposedNames(c.Target, c.Companions)))
 	s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
 		ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
-		Orderly: new(orderly(kinds, f.Fault)),
+		Orderly: new(orderly(kinds, f.Fault)), Step: s.step,
 	}, nil)
 	if err == nil {
 		timeout := control.InjectTimeout
@@ -115,8 +116,9 @@ func (s *faultStream) holdAtLeast(ctx context.Context, f *activeFault, d time.Du
 func (s *faultStream) skip(stream string, f fault.Fault, why string) {
 	record, id := s.env.Record, history.FaultEvent{ID: s.env.Ledger.newID()}
 	record.Fault(history.Invoke, f.Name(),
-		history.FaultEvent{ID: id.ID, Lane: stream, Fault: observe.Encode(f), Takes: &history.Impact{}}, nil)
-	record.Fault(history.Info, f.Name(), id, fmt.Errorf("it was never injected: %s", why))
+		history.FaultEvent{ID: id.ID, Lane: stream, Fault: observe.Encode(f), Takes: &history.Impact{}, Step: s.step}, nil)
+	outcome := history.FaultEvent{ID: id.ID, Nothing: s.step > 0} // the other rounds decide whether that matters
+	record.Fault(history.Info, f.Name(), outcome, fmt.Errorf("it was never injected: %s", why))
 	record.Fault(history.Invoke, history.FHeal, id, nil)
 	record.Fault(history.OK, history.FHeal, id, nil)
 }
