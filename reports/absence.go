@@ -20,6 +20,8 @@ type Conditions struct {
 	// Workloads has the names of the workloads, and Load is how long they ran.
 	Workloads []string      `json:"workloads,omitempty"`
 	Load      time.Duration `json:"load_ns,omitempty"`
+	// FailedFast says that a violation ended the load early.
+	FailedFast bool `json:"failed_fast,omitempty"`
 	// Instruments has the optional means of observation: "race-detector" and "sync-tap".
 	Instruments []checking.Instrument `json:"instruments,omitempty"`
 	// RuledOut has the kinds of fault that the nemesis would have used, but that the machine could not provide.
@@ -80,6 +82,10 @@ func (s Summary) gapsOfRun() (gaps []checking.Result) {
 	}
 	if s.Shortened != "" {
 		gaps = append(gaps, tooLittle("the load was not complete"))
+	}
+
+	if s.Had != nil && s.Had.FailedFast {
+		gaps = append(gaps, tooLittle("another violation ended the load"))
 	}
 
 	// These results vouch for the run: its history is intact, its faults were confirmed, and it had load during them.
@@ -174,6 +180,8 @@ func (r Run) conditions() *Conditions {
 	notes := r.History.Notes()
 	t, _ := r.History.Test()
 	c := &Conditions{Instruments: instrumentsOf(t, notes.Taps)}
+	failsFast := t.Options["fail-fast"] == "true" || t.Options["fail-fast-on"] != ""
+	c.FailedFast = failsFast && len(notes.Findings) > 0
 	if t.Workload != "" {
 		c.Workloads = strings.Split(t.Workload, ",")
 	}

@@ -144,8 +144,8 @@ func (a app) commandGroups() []cmdline.Group {
 			newUpCommand(a), cmdline.WithoutDefaults(newDoCommand()), cmdline.WithoutDefaults(newDownCommand()),
 		}},
 		{Title: "Examine results", Commands: []*cobra.Command{
-			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newCompareCommand(a),
-			newExportCommand(), newMergeCommand(a), a.scoreFlags().Command(),
+			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newRepeatCommand(a),
+			newCompareCommand(a), newExportCommand(), newMergeCommand(a), a.scoreFlags().Command(),
 		}},
 		{Title: "Set up this machine", Commands: []*cobra.Command{
 			newDoctorCommand(a), setup.BuildCommand(a.targets()), setup.ImagesCommand(a.targets()),

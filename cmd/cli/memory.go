@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/memory"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
@@ -49,7 +49,7 @@ func (f *nightFlags) declare(flags *pflag.FlagSet, repeats bool) {
 		"YAML file of findings, as for --accept, that do not fail the job; their runs stay invalid")
 	if repeats {
 		flags.DurationVar(&f.repeatBudget, "repeat-budget", 0,
-			"time for repeating the open findings of --memory (default a fifth of the whole time)")
+			"time for shrinking and repeating the open findings of --memory (default a fifth of the whole time)")
 	}
 }
 
@@ -105,55 +105,77 @@ func (f *nightFlags) repeater(say io.Writer, share, left time.Duration) record.R
 	return r
 }
 
-// repeatOf returns the run that has tonight's arguments, but the seed, the load and the faults of a finding, and the
-// race detector if its example had that. Stored settings are data: only [record.RepeatedFlags] are read, and they are
-// validated like a command line.
-func (a app) repeatOf(t record.Tracked, tonight []string) (run record.RepeatRun, err error) {
-	stored := t.Example.Settings
-	if stored["seed"] == "" {
-		return run, errors.New("the settings of its run were not recorded")
+// repeatOf returns the reproducer of a finding for tonight's server. dir has its example.
+//
+// What the memory has stored is data. It supplies only the steps and [reproducer.LoadFlags], which are validated like a
+// command line. All else comes from tonight's arguments, and from what they randomize with the example's seed.
+func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run record.RepeatRun, err error) {
+	stored, err := reproducer.ReadStored(filepath.Join(dir, reproducer.File))
+	isTry := err == nil
+	if !isTry && t.Example.Measured {
+		return run, fmt.Errorf("its reproducer is lost: %w", err)
 	}
-	run.Args = slices.Clone(tonight)
-	set := func(flag string) {
-		run.Args = slices.DeleteFunc(run.Args, func(arg string) bool { return strings.HasPrefix(arg, "--"+flag+"=") })
-		run.Args = append(run.Args, "--"+flag+"="+stored[flag])
+	if !isTry {
+		stored = reproducer.Reproducer{}.With(t.Example.Settings)
 	}
-	set("seed")
+	p, err := a.planWithSeed(t, string(stored.Seed), tonight)
+	if err != nil {
+		return run, err
+	}
+
+	settings, options := stored.Settings(), reproducer.Flags(p.Test.About.Options)
+	for flag := range p.Randomized {
+		if isTry { // shrinking may have removed it
+			options = options.Common(flag, settings)
+		}
+	}
+	for _, flag := range reproducer.LoadFlags {
+		if value, ok := settings[flag]; ok {
+			options[flag] = value
+		} else if isTry {
+			delete(options, flag)
+		}
+	}
+	if stored.Schedule != nil || isTry && stored.Nemesis != "" {
+		delete(options, "schedule")
+	}
+	if options["fleet"] == spec.FleetAuto {
+		options["fleet"] = cmp.Or(stored.Fleet, spec.FleetAuto)
+	}
+
+	run.Reproducer = reproducer.Reproducer{Finding: t.Signature, Schedule: stored.Schedule}.With(a.changed(options))
+	run.Reproducer.FindSecrets(p.Test.About.Drawn)
+	run.Pin = slices.DeleteFunc(slices.Clone(tonight), func(arg string) bool {
+		return !strings.HasPrefix(arg, "--check-") && !strings.HasPrefix(arg, "--"+spec.PinFlag+"=")
+	})
+	run.AtLeast, _ = time.ParseDuration(options["time-limit"]) // the try refuses a wrong one
+	run.AtMost = longest(p.Test) + run.AtLeast
+	return run, nil
+}
+
+// planWithSeed plans tonight's run with the seed of a finding's example, and with the race detector if that had it.
+func (a app) planWithSeed(t record.Tracked, seed string, tonight []string) (*spec.Plan, error) {
+	if seed == "" {
+		return nil, errors.New("the settings of its run were not recorded")
+	}
+	args := append(slices.Clone(tonight), "--seed="+seed)
 	if t.NeedsRaceDetector() {
 		race, err := a.raceArgsOf(tonight)
 		if err != nil {
-			return run, err
+			return nil, err
 		}
-		run.Args = append(run.Args, race...)
+		args = append(args, race...)
 	}
 
-	// The seed usually gives the same settings again, and the server's random flags with them. Naming a setting may
-	// change the others, so name only those that differ.
-	for range len(record.RepeatedFlags) {
-		p, err := a.planOf(run.Args)
-		if err != nil {
-			return run, err
-		}
-		test := p.Test
-		_ = targetset.Close(test.Target) // idle connections
-		if p.Mode != nil {
-			return run, errors.New("stored faults are not injected into a cluster that sunder did not start")
-		}
-
-		differing := slices.DeleteFunc(slices.Clone(record.RepeatedFlags), func(flag string) bool {
-			value, ok := stored[flag]
-			return !ok || value == test.About.Options[flag]
-		})
-		if len(differing) == 0 {
-			run.AtLeast = test.TimeLimit
-			run.AtMost = longest(test)
-			return run, nil
-		}
-		for _, flag := range differing {
-			set(flag)
-		}
+	p, err := a.planOf(args)
+	if err != nil {
+		return nil, err
 	}
-	return run, errors.New("tonight's flags do not allow the settings of its run")
+	_ = targetset.Close(p.Test.Target) // idle connections
+	if p.Mode != nil {
+		return nil, errAttached
+	}
+	return p, nil
 }
 
 // raceArgsOf is [app.raceArgs] for the arguments of a run.
@@ -184,7 +206,8 @@ func (f *suiteFlags) repeatFindings(
 		left = time.Until(deadline)
 	}
 	r := f.nights.repeater(cmd.ErrOrStderr(), share, left)
-	r.Plan = func(_ context.Context, t record.Tracked) (run record.RepeatRun, err error) {
+	r.Shrinker = f.shrinker()
+	r.Plan = func(t record.Tracked, dir string) (run record.RepeatRun, err error) {
 		class, err := f.classFor(t, all)
 		if err != nil {
 			return run, err
@@ -193,7 +216,7 @@ func (f *suiteFlags) repeatFindings(
 		if i < 0 {
 			return run, record.ErrOtherShard
 		}
-		run, err = f.repeatOf(t, own[i].Args())
+		run, err = f.repeatOf(t, dir, own[i].Args())
 		run.Case = i
 		return run, err
 	}
@@ -244,11 +267,12 @@ func (f *suiteFlags) classFor(t record.Tracked, all []suite.Cell) (best string, 
 // repeater returns the repeater of a search, which runs before its other runs.
 func (f *searchFlags) repeater(say io.Writer, args []string) *record.Repeater {
 	r := f.nights.repeater(say, f.budget/record.RepeatShare, f.budget)
-	r.Plan = func(_ context.Context, t record.Tracked) (record.RepeatRun, error) {
+	r.Shrinker = f.shrinker()
+	r.Plan = func(t record.Tracked, dir string) (record.RepeatRun, error) {
 		if input := f.nights.memory.LedgerInput(t); input != "" {
-			return f.repeatOf(t, append(slices.Clip(args), "--ledger="+input))
+			return f.repeatOf(t, dir, append(slices.Clip(args), "--ledger="+input))
 		}
-		return f.repeatOf(t, args)
+		return f.repeatOf(t, dir, args)
 	}
 	return &r
 }

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -127,7 +129,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	test.About.Libraries = f.spec.Libraries(p, options.Accepted)
 	test.About.RaceDetector = p.Source != nil && p.Source.Recipe.Race
 	runner := f.runner(options, cmd.ErrOrStderr())
-	runner.NotLive = f.spec.Expect.IgnoresAmong(f.Checkers)
+	runner.NotLive = f.notLive(runner, test)
 	runner.Judged = func(o sunder.Outcome) {
 		show.End()
 		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
@@ -138,10 +140,34 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Outdated(o.Summary))
 		f.say(console.New(say), o)
 		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
+		if o.Verdict == checking.Invalid && !f.spec.Manual && p.Mode == nil {
+			fmt.Fprintf(say, "next: sunder shrink %[1]s, or sunder repeat %[1]s\n", child.Quote(shortPath(o.Dir)))
+		}
 	}
 	outcome, err := runner.Run(cmd.Context(), *test)
 	show.End()
 	return f.conclude(cmd, say, outcome, err)
+}
+
+// notLive returns the checkers that must not end the load.
+func (f *runFlags) notLive(runner sunder.Runner, test *harness.Test) []string {
+	if f.spec.FailFastOn == "" {
+		return f.spec.Expect.IgnoresAmong(f.Checkers)
+	}
+	all, _ := runner.CheckersFor(*test) // the run reports the error
+	return slices.DeleteFunc(all, func(name string) bool {
+		checker, _, _ := strings.Cut(name, ":")
+		return checker == f.spec.FailFastOn
+	})
+}
+
+// shortPath returns the link to a run's directory if that is the latest, and otherwise the directory.
+func shortPath(dir string) string {
+	link := filepath.Join(filepath.Dir(dir), "latest")
+	if name, _ := os.Readlink(link); name == filepath.Base(dir) { // there may be no link
+		return link
+	}
+	return dir
 }
 
 // makeDir returns the empty directory of the run.

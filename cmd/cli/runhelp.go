@@ -26,7 +26,8 @@ var runFlagGroups = []flagGroup{
 	{"Load", "clients load rate roam canaries op-timeout"},
 	{"Faults", "hold rest schedule ledger"},
 	{"Cluster", "profile restore speed sites sites-apart launch-timeout recover-timeout"},
-	{"Checking", "expect threshold known-bugs accept consistency-model min-rate engine check-timeout check-memory"},
+	{"Checking", "expect threshold known-bugs accept consistency-model min-rate engine check-timeout check-memory " +
+		"fail-fast-on"},
 	{"Output", "format quiet"},
 }
 

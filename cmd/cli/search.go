@@ -42,7 +42,7 @@ type searchFlags struct {
 }
 
 // notForSearch are the flags of run that a search does not pass on.
-var notForSearch = []string{"attach", "dry-run", "expect", "lesson", "quiet", "schedule", "verbose"}
+var notForSearch = []string{"attach", "dry-run", "expect", "fail-fast-on", "lesson", "quiet", "schedule", "verbose"}
 
 func newSearchCommand(a app) *cobra.Command {
 	f := &searchFlags{app: a, ofRuns: pflag.NewFlagSet("run", pflag.ContinueOnError)}
@@ -51,7 +51,7 @@ func newSearchCommand(a app) *cobra.Command {
 		Short: "Search for bugs with many short runs, night after night",
 		Long: `Make short runs until the time budget is spent, each with the settings and the
 overlaps of operations that were tried least. A finding does not end the search:
-it is replayed and shrunk, and reported with a command that reproduces it.
+it is shrunk to a reproducer, which 'sunder repeat' runs.
 
 The output directory gets search.html, junit.xml and ledger.json, which records
 what was tried. A search in the same directory continues from it. Other flags of
@@ -73,7 +73,7 @@ is unknown; else 0. One run in ten may be unknown because it tested too little.`
 	flags.StringVar(&f.ledger, "ledger", "", "also continue from this ledger `file`, which is only read")
 	flags.StringVar(&f.shard, "shard", "1/1", "be search i of n that run at once, as `i/n`; 'sunder merge' joins them")
 	flags.Uint64Var(&f.seed, "seed", 0, "seed from which those of the runs are chosen (default random)")
-	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first finding, and do not replay it")
+	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first finding, and do not shrink it")
 	flags.StringVar(&f.base, "base", "", "git `revision` before your change, or its ./directory: prefer the failpoints "+
 		"in changed files, and leave out findings that it has too")
 	f.nights.declare(flags, true)
@@ -288,8 +288,8 @@ func (a app) newSearch(args []string, budget time.Duration) (s search.Search, er
 	}
 	t := p.Test
 	s = search.Search{
-		System: a.system(), Args: args, Budget: budget, Flags: a.changed, TimeLimit: t.TimeLimit,
-		Longest: longest(t),
+		System: a.system(), Args: args, Budget: budget, Flags: a.changed, Shrinker: a.shrinker(),
+		TimeLimit: t.TimeLimit, Longest: longest(t),
 		Settings: func(args []string) (map[string]string, error) {
 			p, err := a.planOf(args)
 			if err != nil {

@@ -1,127 +1,124 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers"
-	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
-	"github.com/sunder-dev/sunder/cmd/internal/input"
-	"github.com/sunder-dev/sunder/cmd/internal/ledger"
-	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/cmd/shrink"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/index"
 )
 
 type shrinkFlags struct {
 	app
-	tries, need int
-	out         string
+	tries, need  int
+	budget       time.Duration
+	out, finding string
 }
 
 func newShrinkCommand(a app) *cobra.Command {
 	f := shrinkFlags{app: a}
 	cmd := &cobra.Command{
 		Use:   "shrink DIR",
-		Short: "Reduce an invalid run to a smaller one that still fails",
-		Long: `Repeat an invalid run with less time and fewer faults, nodes, clients and keys,
-one change at a time. Keep a change if enough tries (--need) are still invalid.
-Print the command of the smallest run and how often it failed: the seed does not
-fix the interleaving, so it may not fail every time. Ctrl-C stops the search.`,
+		Short: "Make a small reproducer of the finding of an invalid run",
+		Long: `Look for a few fault steps that show a run's finding again within seconds. Then
+remove the steps, workloads, nodes and settings that they do not need, and
+measure the result on fresh tries.
+
+The output directory gets reproducer.yaml, for 'sunder repeat' and for suites,
+and issue.md, a report for the server's maintainers. After Ctrl-C, they describe
+the best reproducer so far.`,
 		Example: `  sunder shrink runs/latest
-  sunder shrink runs/latest --tries 5 --need 2`,
+  sunder shrink runs/latest --time-budget 20m --finding linear/stale-read`,
 		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args[0]) },
 	}
-	cmd.Flags().IntVar(&f.tries, "tries", 3, "tries for each smaller run")
-	cmd.Flags().IntVar(&f.need, "need", 1, "number of tries that must be invalid")
-	cmd.Flags().StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/shrink-<time>)")
+	flags := cmd.Flags()
+	flags.DurationVar(&f.budget, "time-budget", reproducer.DefaultBudget, "time for all tries, not counting a build")
+	flags.StringVar(&f.finding, "finding", "", findingUsage)
+	flags.IntVar(&f.tries, "tries", reproducer.DefaultTries, "most tries of each candidate")
+	flags.IntVar(&f.need, "need", reproducer.DefaultNeed, "number of those that must show the finding")
+	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/shrink-<time>)")
 	return cmd
 }
 
+const findingUsage = "`signature` of the finding, if the run has several (default the one that its report explains)"
+
 func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
+	ctx, say := cmd.Context(), cmd.ErrOrStderr()
+	if !cmd.Flags().Changed("need") {
+		f.need = min(f.need, max(1, f.tries))
+	}
 	if f.need < 1 || f.need > f.tries {
 		return cmdline.Usage(cmd, fmt.Errorf("--need must be from 1 to --tries (%d), got %d", f.tries, f.need))
 	}
-	h, _, err := input.Open(dir, input.Sunder, cmd.ErrOrStderr())
-	if err != nil {
-		return cmdline.Usage(cmd, err)
+	if f.budget <= 0 {
+		return cmdline.Usage(cmd, fmt.Errorf("--time-budget must be above 0, got %s", f.budget))
 	}
-	test, ok := h.Test()
-	if !ok || len(test.Options) == 0 {
-		return cmdline.Usage(cmd, fmt.Errorf(
-			"%s was not made by 'sunder run', so shrink cannot repeat it: replay its faults with "+
-				"'sunder run --schedule %s' and its --target, then shrink that run", dir, dir))
-	}
-	if strings.Contains(test.Nemesis, spec.ManualNemesis) {
-		return cmdline.Usage(cmd, fmt.Errorf(
-			"%s had manual faults, which shrink cannot repeat: replay them with 'sunder run "+
-				"--schedule %s', and shrink that run", dir, dir))
-	}
-	results, err := f.Checkers.Run(cmd.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
+	run, seeded, err := f.openRun(cmd, dir, f.finding)
 	if err != nil {
 		return err
 	}
-	if v := checking.Worst(results); v != checking.Invalid {
-		return cmdline.Usage(cmd, fmt.Errorf("%s is %s; only an invalid run can be shrunk", dir, v))
-	}
-	s := shrink.Shrinker{Tries: f.tries, Need: f.need, Say: func(format string, args ...any) {
-		fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...)
-	}}
-	if s.Program, err = os.Executable(); err != nil {
-		return err
-	}
-	s.Out = cmp.Or(f.out, filepath.Join(sunder.DefaultOut, "shrink-"+time.Now().UTC().Format("20060102T150405.000")))
-	if err := os.MkdirAll(s.Out, 0o755); err != nil {
+	if f.out, err = makeOut(f.out, "shrink"); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	flags := f.changed(test.Options)
-	if input := filepath.Join(dir, ledger.InputFile); exists(input) { // the run may have been moved
-		flags["ledger"] = input
+
+	s := f.shrinker()
+	s.Budget = f.budget
+	s.Tries = f.tries
+	s.Need = f.need
+	s.Improved = func(r reproducer.Result) error { return r.Write(f.out) }
+	if s.Tester, err = f.tester(ctx, seeded, f.out, say); err != nil {
+		return err
 	}
-	smallest, err := s.Shrink(cmd.Context(), flags, shrink.TimeToViolation(h, results))
+	fmt.Fprintf(say, "Shrinking %s for up to %s.\n", seeded.Finding, f.budget)
+	result, err := s.Shrink(ctx, seeded, run)
+	if result.Hit.Dir != "" {
+		err = errors.Join(err, result.Write(f.out))
+	}
 	if err != nil && !errors.Is(err, context.Canceled) {
 		return err
 	}
-	fmt.Fprintln(cmd.OutOrStdout(), shrink.Command(smallest.Flags))
-	if smallest.Made == 0 {
-		fmt.Fprintf(cmd.OutOrStdout(), "no smaller run failed %d of %d times, so the original run "+
-			"is the result\n", f.need, f.tries)
-	} else {
-		fmt.Fprintf(cmd.OutOrStdout(), "failed in %s; their reports are in %s\n", smallest,
-			filepath.Join(s.Out, reports.IndexFile))
-	}
-	return err
+
+	f.print(cmd.OutOrStdout(), result)
+	printOthers(cmd.OutOrStdout(), s.Others)
+	return errors.Join(err, index.Write(f.out))
 }
 
-// changed returns the options of a run that differ from the defaults, and those that shrinking may reduce.
-func (a app) changed(options map[string]string) map[string]string {
-	flags := map[string]string{"profile": spec.ProfileFixed} // the options include the randomized settings
-	defaults := runFlags{app: a}
-	all := a.newRun(&defaults).Flags()
-	applies := defaults.spec.Parts.Applies
-	shrinkable := []string{"seed", "nodes", "clients", "keys", "time-limit", "nemesis"}
-	all.VisitAll(func(f *pflag.Flag) {
-		value, known := options[f.Name]
-		switch {
-		case f.Name == "nemesis" && options["schedule"] != "": // the schedule replaces the nemesis
-		case !known, f.Name == "out", f.Name == "profile", f.Name == "quiet", f.Name == "format", f.Name == "expect",
-			strings.HasPrefix(f.Name, "check-"):
-		case value != spec.FlagValue(f), slices.Contains(shrinkable, f.Name) && applies(f.Name, options["workload"]):
-			flags[f.Name] = value
-		}
-	})
-	return flags
+// print prints a result. Its first line is the command of one run, which scripts may read.
+func (f *shrinkFlags) print(w io.Writer, r reproducer.Result) {
+	path := filepath.Join(f.out, reproducer.File)
+	fmt.Fprintln(w, console.EscapeLine(child.CommandLine(r.RunFlags(path).Args())))
+	out := console.New(w)
+	if r.Hit.Dir == "" {
+		out.Linef("Nothing reproduced %s in %d tries, so there is no reproducer. The command above repeats the run "+
+			"from its seed; a larger --time-budget tries more and longer schedules.", r.Finding, r.Made)
+		return
+	}
+
+	if r.Rate.Tries == 0 {
+		out.Linef("The reproducer has shown %s, but there was no time to measure how often.", r.Finding)
+	} else {
+		out.Linef("The reproducer showed %s in %d of %d fresh tries.", r.Finding, r.Rate.Hits, r.Rate.Tries)
+	}
+	for _, part := range r.Necessary {
+		out.Item("Necessary: ", part+".")
+	}
+	if len(r.Untried) > 0 {
+		out.Item("Not tried without: ", strings.Join(r.Untried, ", ")+".")
+	}
+	fmt.Fprintln(w, "report of a try:", filepath.Join(r.Hit.Dir, reports.HTMLFile))
+	fmt.Fprintln(w, "for maintainers:", filepath.Join(f.out, bugreport.File))
+	fmt.Fprintln(w, "to test a fix:   sunder repeat", child.Quote(path))
 }

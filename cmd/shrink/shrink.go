@@ -1,33 +1,29 @@
 // Package shrink reduces an invalid run by trying smaller ones.
 //
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
+// Deprecated: Run 'sunder shrink' and 'sunder repeat'. This package adapts their code to the API of earlier releases.
 package shrink
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/nemesis"
-	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
 
 // Command returns the shell command for a run with these flags.
-func Command(flags map[string]string) string { return child.CommandLine(argsOf(flags)) }
-
-func argsOf(flags map[string]string) (args []string) {
-	for _, name := range slices.Sorted(maps.Keys(flags)) {
-		args = append(args, "--"+name+"="+flags[name])
-	}
-	return args
+func Command(flags map[string]string) string {
+	return child.CommandLine(reproducer.Flags(flags).Args())
 }
 
 // Shrinker searches for the smallest run that is still invalid.
@@ -50,10 +46,9 @@ type Shrinker struct {
 
 // Tried is the result of the tries of one run.
 type Tried struct {
-	Flags                   map[string]string
-	Made, invalid, verdicts int
-	blind                   int    // tries with a verdict that could have missed the violation
-	trouble                 string // error of the last try without a verdict
+	Flags             map[string]string
+	Made              int
+	invalid, unjudged int
 }
 
 // Invalid returns how many of the tries were invalid.
@@ -62,132 +57,119 @@ func (t Tried) Invalid() int { return t.invalid }
 // String says how many of the tries were invalid.
 func (t Tried) String() string {
 	text := fmt.Sprintf("%d of %d tries", t.invalid, t.Made)
-	if broken := t.Made - t.verdicts; broken > 0 {
-		text += fmt.Sprintf(" (%d came to no verdict)", broken)
-	}
-	if t.blind > 0 {
-		text += fmt.Sprintf(" (%d could have missed it)", t.blind)
+	if t.unjudged > 0 {
+		text += fmt.Sprintf(" (%d came to no verdict)", t.unjudged)
 	}
 	return text
 }
 
 // Shrink returns the smallest invalid run that it found, even if it is interrupted. Made is 0 if no smaller run failed.
-// It is an error if no run reached a verdict.
-func (s Shrinker) Shrink(
-	ctx context.Context, flags map[string]string, within time.Duration,
-) (smallest Tried, err error) {
-	smallest.Flags = flags
-	verdicts, trouble := 0, ""
-	for again := true; again; {
-		again = false
-		replays, err := s.smallerReplays(smallest.Flags)
-		if err != nil {
-			return smallest, err
-		}
-		for _, smaller := range slices.Concat(replays, smallerRuns(smallest.Flags, within)) {
-			t, err := s.Try(ctx, smaller)
-			if err != nil {
-				return smallest, err
-			}
-			verdicts += t.verdicts
-			trouble = t.trouble
-			s.Say("invalid in %s: %s", t, Command(smaller))
-			if t.invalid >= s.Need {
-				smallest, again, within = t, true, 0
-				break
-			}
-		}
+// It is an error if no run reached a verdict. The last argument is not used.
+func (s Shrinker) Shrink(ctx context.Context, flags map[string]string, _ time.Duration) (Tried, error) {
+	const noLimit = 100_000 * time.Hour
+	shrinker := reproducer.Shrinker{Tester: s.tester(flags), Budget: noLimit, Tries: s.Tries, Need: max(1, s.Need)}
+	shrinker.Say = s.Say
+	result, err := shrinker.Shrink(ctx, s.reproducerOf(flags), nil)
+	if result.Hit.Dir == "" {
+		return Tried{Flags: flags}, err
 	}
-	if verdicts == 0 && trouble != "" {
-		return smallest, fmt.Errorf("no run reached a verdict: %s", trouble)
-	}
-	return smallest, index.Write(s.Out)
+
+	smallest, writeErr := s.store(result.Reproducer, flags)
+	tried := Tried{Flags: smallest, Made: max(1, result.Rate.Tries), invalid: max(1, result.Rate.Hits)}
+	return tried, errors.Join(err, writeErr, index.Write(s.Out))
 }
 
 // Try repeats a run up to Tries times. It stops as soon as Need is out of reach.
 func (s Shrinker) Try(ctx context.Context, flags map[string]string) (Tried, error) {
 	t := Tried{Flags: flags}
 	for t.Made < s.Tries && t.invalid+s.Tries-t.Made >= s.Need {
-		end, err := s.run(ctx, append(argsOf(flags), s.Args...))
-		if s.Ended != nil {
-			s.Ended(end)
-		}
+		end := s.run(ctx, slices.Concat(reproducer.Flags(flags).Args(), s.Args))
 		if err := ctx.Err(); err != nil {
 			return t, err
 		}
 		t.Made++
-		switch verdict, same := end.Says(); {
-		case err != nil:
-			t.trouble = err.Error()
-		case end.Code == child.Usage: // invalid flags, so a retry is pointless
-			t.trouble = end.Stderr
-			return t, nil
-		case !same:
-			t.trouble = fmt.Sprintf("exit code %d: %s", end.Code, end.Stderr)
-		default:
-			t.verdicts++
-			if verdict == checking.Invalid && (s.Signature == "" || slices.Contains(end.Summary.Signatures, s.Signature)) {
-				t.invalid++
-			} else if end.Summary.CouldMiss(s.Signature, &reports.Conditions{}) != nil { // it has fewer faults on purpose
-				t.blind++
+		switch try := s.tester(flags).Judge(s.reproducerOf(flags), end); {
+		case try.Hit != "":
+			t.invalid++
+		case !try.Judged:
+			t.unjudged++
+			if try.Refused {
+				return t, nil
 			}
 		}
 	}
 	return t, nil
 }
 
-func (s Shrinker) run(ctx context.Context, args []string) (child.Ended, error) {
-	if s.Run != nil {
-		return s.Run(ctx, args)
+// Replays returns the flags of runs that repeat the faults that a recorded run had until a time, or all if that is 0.
+// The first has only the last few of them. Their schedules are written to Out.
+func (s Shrinker) Replays(
+	flags map[string]string, h *history.History, until time.Duration,
+) (runs []map[string]string, err error) {
+	all, err := s.reproducerOf(flags).Replays(h, until)
+	for _, r := range all {
+		run, err := s.store(r, flags)
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, run)
 	}
-	return child.Run(ctx, s.Program, s.Out, args)
+	return runs, err
 }
 
-// smallerRuns returns runs that are smaller by one change, the largest change first. within is the time to the
-// violation, or 0 if that is unknown.
-func smallerRuns(flags map[string]string, within time.Duration) (runs []map[string]string) {
-	with := func(name, value string) {
-		if value != flags[name] {
-			smaller := maps.Clone(flags)
-			smaller[name] = value
-			runs = append(runs, smaller)
-		}
-	}
-	if within > 0 { // leave a margin, because the next run may be slower
-		if limit, err := time.ParseDuration(flags["time-limit"]); err == nil && within+2*time.Second < limit {
-			with("time-limit", (within + time.Second).Round(time.Second).String())
-		}
-	}
-	spec, own := flags["nemesis"]
-	if own {
-		with("nemesis", "none")
-	}
-	if list, short := nemesis.Lists()[spec]; short {
-		for family := range strings.SplitSeq(list, ",") {
-			with("nemesis", family)
-		}
-	} else {
-		for _, joint := range []string{"+", ","} {
-			if parts := strings.Split(spec, joint); len(parts) > 1 {
-				for i := range parts {
-					with("nemesis", strings.Join(slices.Delete(slices.Clone(parts), i, i+1), joint))
-				}
-			}
-		}
-	}
-	if limit, err := time.ParseDuration(flags["time-limit"]); err == nil && limit >= 4*time.Second {
-		with("time-limit", (limit / 2).Round(time.Second/10).String())
-	}
-	if n, err := strconv.Atoi(flags["nodes"]); err == nil && n > 3 {
-		with("nodes", strconv.Itoa(max(3, n-2)))
-	}
-	for _, name := range []string{"clients", "keys"} {
-		if n, err := strconv.Atoi(flags[name]); err == nil && n > 1 {
-			with(name, strconv.Itoa(n/2))
-		}
-	}
-	return runs
+func (s Shrinker) reproducerOf(flags map[string]string) reproducer.Reproducer {
+	return reproducer.Reproducer{Finding: s.Signature}.With(flags)
 }
+
+// store writes a reproducer to Out, and returns the flags of its run, with the profile of the original flags.
+func (s Shrinker) store(r reproducer.Reproducer, original map[string]string) (map[string]string, error) {
+	dir, err := runner{s}.Begin(nil)
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.Join(dir, reproducer.File)
+	flags := maps.Clone(r.RunFlags(path))
+	flags["profile"] = profileOf(original)
+	return flags, r.Write(path)
+}
+
+func profileOf(flags map[string]string) string {
+	if flags["profile"] == "" {
+		return sunder.DefaultProfile
+	}
+	return flags["profile"]
+}
+
+func (s Shrinker) tester(flags map[string]string) reproducer.Tester {
+	return reproducer.Tester{Runner: runner{s}, Exact: true, Pin: append(slices.Clip(s.Args), "--profile="+profileOf(flags))}
+}
+
+func (s Shrinker) run(ctx context.Context, args []string) (end child.Ended) {
+	var err error
+	if s.Run != nil {
+		end, err = s.Run(ctx, args)
+	} else {
+		end, err = child.Run(ctx, s.Program, s.Out, args)
+	}
+	if s.Ended != nil {
+		s.Ended(end)
+	}
+	if err != nil {
+		return child.Ended{Code: child.Error, Stderr: err.Error()}
+	}
+	return end
+}
+
+// A runner lets the runs choose their own directories, and keeps them all.
+type runner struct{ s Shrinker }
+
+func (r runner) Begin([]string) (string, error) { return os.MkdirTemp(r.s.Out, "schedule-") }
+
+func (r runner) Run(ctx context.Context, _ string, args []string) (child.Ended, error) {
+	return r.s.run(ctx, args), nil
+}
+
+func (runner) Discard(string) error { return nil }
 
 // TimeToViolation returns the time from the start of the load until the evidence of the first violation was complete,
 // or 0 if that is unknown.

@@ -128,6 +128,10 @@ type entry struct {
 	// Name identifies the entry's test cases in all outputs, even if its other fields change. The values of its lists
 	// are appended, as in "upgrade/kill seed 1". It must be unique. The default consists of the other fields.
 	Name string `yaml:"name"`
+	// Reproducer is the path of a reproducer, which the entry runs as a regression test. It supplies the fields and flags
+	// that the entry leaves out, and the entry's default name. With a target of the entry's own, it supplies no flag that
+	// names a server or a planted bug.
+	Reproducer string `yaml:"reproducer"`
 	// Target is the system to test, as for --target. The default is "raft".
 	Target many `yaml:"target"`
 	// Fleet is where the nodes run. The default is the one that the flag "hosts" or "attach" implies, or else that of
@@ -210,6 +214,11 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		own, err := flags(path+".flags", e.Flags)
 		if err != nil {
 			return nil, err
+		}
+		if e.Reproducer != "" {
+			if own, err = e.addReproducer(own); err != nil {
+				return nil, wrong(path+".reproducer", err)
+			}
 		}
 		if err := e.checkName(f.Runs[:i]); err != nil {
 			return nil, wrong(path+".name", err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -174,8 +175,11 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 		example = &reports.Conditions{}
 	}
 	for _, signature := range a.Sought {
+		sameBug := func(other string) bool { return reproducer.SameBug(signature, other) }
 		switch gap := s.CouldMiss(signature, example); {
 		case s.Shows(signature):
+		case a.Measured && slices.ContainsFunc(s.Signatures, sameBug): // its rate counts that as a hit
+			e.Blind = "the same checker found another violation"
 		case gap != nil:
 			e.Blind = gap.Why
 		default:
@@ -197,11 +201,11 @@ func (r Results) outdated(expect reports.Expectation) []string {
 	return warnings
 }
 
-// settingsOf returns the values of [RepeatedFlags] in the run in a directory, as far as they can be read.
+// settingsOf returns the values of [reproducer.LoadFlags] in the run in a directory, as far as they can be read.
 func settingsOf(dir string) map[string]string {
 	text, _ := os.ReadFile(filepath.Join(dir, history.TestFile))
 	test, _ := checking.Decode[history.Test](text)
-	maps.DeleteFunc(test.Options, func(flag, _ string) bool { return !slices.Contains(RepeatedFlags, flag) })
+	maps.DeleteFunc(test.Options, func(flag, _ string) bool { return !slices.Contains(reproducer.LoadFlags, flag) })
 	return test.Options
 }
 
@@ -262,7 +266,7 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 
 	ignored := history.KnownBug{Signatures: a.Ignored}
 	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
-		return slices.ContainsFunc(v.Names(), ignored.Causes) || v.Expected && a.Role == Repeat
+		return slices.ContainsFunc(v.Names(), ignored.Causes) || v.Expected && (a.Role == Repeat || a.Role == Replay)
 	})
 	a.End = &end
 	return a

@@ -206,7 +206,7 @@ func Relocate(command, out string, names map[string]string) string {
 		}
 		elements := strings.Split(path, "/")
 		for k, name := range elements {
-			if names[name] != "" && (flag == "--ledger" || flag == "--schedule") {
+			if names[name] != "" && (flag == "--ledger" || flag == "--schedule" || i == 2 && words[1] == "repeat") {
 				word = prefix + filepath.Join(out, names[name], filepath.Join(elements[k+1:]...))
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
@@ -35,8 +36,16 @@ type night struct {
 	// and other runs by job and class.
 	repeats     map[string]starts
 	clean, runs map[[2]string]starts
-	last        time.Time
-	caveats     Tally
+	// shrunk has, by key, the findings that the night has tried to shrink.
+	shrunk  map[string]shrunk
+	last    time.Time
+	caveats Tally
+}
+
+// shrunk is the result of shrinking a finding. If its reproducer has a rate, hit is the try that has the file.
+type shrunk struct {
+	Remark
+	hit hit
 }
 
 // starts are the times at which attempts began.
@@ -54,7 +63,7 @@ func (s starts) after(t time.Time) (n int) {
 func newNight() *night {
 	return &night{
 		jobs: map[string]bool{}, ofTarget: map[string]string{}, hits: map[string][]hit{}, repeats: map[string]starts{},
-		clean: map[[2]string]starts{}, runs: map[[2]string]starts{},
+		clean: map[[2]string]starts{}, runs: map[[2]string]starts{}, shrunk: map[string]shrunk{},
 	}
 }
 
@@ -94,6 +103,23 @@ func (n *night) add(p Plan, a Attempt) {
 			n.keys = append(n.keys, key)
 		}
 		n.hits[key] = append(n.hits[key], hit{a, v, p.series(), class})
+	}
+}
+
+// addShrunk adds the reproducers that a job has made.
+func (n *night) addShrunk(j Job) {
+	for _, r := range j.Remarks {
+		if r.Role != Replay || r.Target == "" {
+			continue
+		}
+		i := slices.IndexFunc(j.Attempts, func(a Attempt) bool { return a.Number == r.Attempt && a.End != nil })
+		s := shrunk{Remark: r}
+		if i >= 0 && r.Hits > 0 && len(j.Attempts[i].End.Violations) > 0 {
+			a := j.Attempts[i]
+			own := slices.IndexFunc(a.End.Violations, func(v Violation) bool { return reproducer.SameBug(r.Signature, v.Signature) })
+			s.hit = hit{a, a.End.Violations[max(own, 0)], j.series(), j.Cases[a.Case].Class}
+		}
+		n.shrunk[r.Target+" "+r.Signature] = s
 	}
 }
 
@@ -178,6 +204,10 @@ func (n *night) heirOf(t Tracked) (signature string) {
 	return signature
 }
 
+func (h hit) id() string {
+	return fmt.Sprintf("%s-%d", h.Started.UTC().Format("20060102T150405.000000"), h.Number)
+}
+
 func (h hit) sighting() reports.Sighting {
 	return reports.Sighting{At: h.Started, Server: h.End.Server}
 }
@@ -201,6 +231,9 @@ func (n *night) update(t *Tracked) {
 	t.Unchecked = unchecked(all)
 	t.Unreported = !n.done
 	t.reconsiderExample(hits)
+	if s, ok := n.shrunk[t.Key()]; ok {
+		t.adopt(s)
+	}
 
 	// A repeat that found something else may not be clean, but it lowers the rate.
 	repeatHits := repeatsOf(t.Example, hits)
@@ -214,7 +247,7 @@ func (n *night) update(t *Tracked) {
 	if len(all) == 0 {
 		t.CleanRepeats += n.clean[[2]string{t.Example.ID, t.Key()}].after(t.Until)
 	}
-	if t.CleanRepeats >= max(t.NeededRepeats, minCleanRepeats) {
+	if t.CleanRepeats >= max(t.NeededRepeats, reproducer.LeastClean) {
 		t.State = reports.StateClosed
 	}
 
@@ -257,10 +290,26 @@ func (t *Tracked) reconsiderExample(hits []hit) {
 		t.choose(hits[0])
 		return
 	}
-	fresh := slices.IndexFunc(hits, func(h hit) bool { return ownCase(h) && h.Role != Repeat })
+	fresh := slices.IndexFunc(hits, func(h hit) bool { return ownCase(h) && h.Role != Repeat && h.Role != Replay })
 	if fresh >= 0 && t.RepeatHits == 0 {
 		t.choose(hits[fresh])
 	}
+}
+
+// adopt makes the reproducer of a finding its example. Repeats then need only undo what its fresh tries have shown.
+func (t *Tracked) adopt(s shrunk) {
+	t.Example.Shrunk = true
+	if s.hit.End == nil || s.hit.Dir == "" || t.Example.ID == s.hit.id() {
+		return
+	}
+	t.choose(s.hit)
+	t.Example.Shrunk = true
+	t.Example.Measured = true
+	t.Command = s.Command
+	t.Repeats = s.Tries
+	t.RepeatHits = s.Hits
+	t.CleanRepeats = 0
+	t.setRate()
 }
 
 // repeatsOf counts the hits that are repeats of an example.
@@ -294,8 +343,7 @@ const maxSentence = 400
 
 // choose makes a hit the example.
 func (t *Tracked) choose(h hit) {
-	id := h.Started.UTC().Format("20060102T150405.000000")
-	t.Example = Example{ID: fmt.Sprintf("%s-%d", id, h.Number), Job: h.job, Class: h.class, Settings: h.End.Settings}
+	t.Example = Example{ID: h.id(), Job: h.job, Class: h.class, Settings: h.End.Settings}
 	t.Example.Had = h.Had
 	t.Repeats = 0
 	t.RepeatHits = 0
@@ -331,15 +379,21 @@ func (t *Tracked) addHits(hits []hit) {
 	t.Counted = t.Counted[max(0, len(t.Counted)-maxCounted):]
 	t.Hits += len(hits)
 	t.CleanRepeats = 0
+	t.setRate()
+}
 
-	// Repeats close a finding, so their own rate counts as soon as they have one.
-	t.RateHits = t.Hits - t.OtherHits
-	t.RateRuns = t.Runs - t.OtherRuns
-	if t.RepeatHits > 0 {
-		t.RateHits = 1 + t.RepeatHits
-		t.RateRuns = 1 + t.Repeats
+// setRate sets the rate that clean repeats must outweigh. Their own rate counts as soon as they have one.
+func (t *Tracked) setRate() {
+	rate := reproducer.Rate{Hits: t.Hits - t.OtherHits, Tries: t.Runs - t.OtherRuns}
+	switch {
+	case t.Example.Measured:
+		rate = reproducer.Rate{Hits: t.RepeatHits, Tries: t.Repeats}
+	case t.RepeatHits > 0:
+		rate = reproducer.Rate{Hits: 1 + t.RepeatHits, Tries: 1 + t.Repeats}
 	}
-	t.NeededRepeats = neededRepeats(t.RateHits, t.RateRuns)
+	t.RateHits = rate.Hits
+	t.RateRuns = rate.Tries
+	t.NeededRepeats = rate.Needed()
 }
 
 // fewerFaults returns the conditions that are easier to repeat, of two runs that showed a finding. Either may be nil.

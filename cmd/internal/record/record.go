@@ -124,7 +124,7 @@ const (
 	Unplanned Role = "unplanned"
 	// OfSearch is one of the runs that a search counts.
 	OfSearch Role = "search"
-	// Replay looks for a smaller run with a finding. It counts only if it finds something else.
+	// Replay is a try in making the reproducer of a finding. It counts only if it finds something else.
 	Replay Role = "replay"
 	// Repeat repeats an open finding, to learn whether it is fixed. Its violations count.
 	Repeat Role = "repeat"
@@ -137,7 +137,7 @@ type Attempt struct {
 	// Number identifies it within its job, and counts from 1.
 	Number int  `json:"number"`
 	Role   Role `json:"role"`
-	// Case is the index of its test case, if its role is [OfCase] or [Repeat].
+	// Case is the index of its test case, if its role is [OfCase], [Repeat] or [Replay].
 	Case    int       `json:"case,omitempty"`
 	Started time.Time `json:"started"`
 	Command string    `json:"command,omitempty"`
@@ -150,6 +150,8 @@ type Attempt struct {
 	Sought  []string `json:"sought,omitempty"`
 	// ExampleHad is what that run had, if it was recorded.
 	ExampleHad *reports.Conditions `json:"example_had,omitempty"`
+	// Measured is that of the [Example].
+	Measured bool `json:"measured,omitempty"`
 	// Twin is the number of the attempt whose seed an attempt of the base has, in order to count the Sought signatures.
 	Twin int `json:"twin,omitempty"`
 	// Carried says that it was made by an earlier search, which never reported it.
@@ -184,7 +186,7 @@ type End struct {
 	Counts map[string]Count `json:"counts,omitempty"`
 	// Outdated has a warning for each signature of an earlier release that matched a crash of the run.
 	Outdated []string `json:"outdated,omitempty"`
-	// Settings are the values of [RepeatedFlags] in a run with violations.
+	// Settings are the values of [reproducer.LoadFlags] in a run with violations.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
 	Stopped []string `json:"stopped,omitempty"`
@@ -223,6 +225,12 @@ type Remark struct {
 	Text string `json:"text"`
 	// Command, if set, reproduces the finding better than that of its run.
 	Command string `json:"command,omitempty"`
+	// Target is that of a finding that was shrunk. Attempt is the number of the try that has the reproducer, if there is
+	// one, and Hits and Tries are its rate.
+	Target  string `json:"target,omitempty"`
+	Attempt int    `json:"attempt,omitempty"`
+	Hits    int    `json:"hits,omitempty"`
+	Tries   int    `json:"tries,omitempty"`
 }
 
 // Damaged is the reason of an error that is due to a damaged file.
@@ -256,7 +264,7 @@ func (j *Job) nextNumber() int {
 
 func (p Plan) series() string { return cmp.Or(p.Series, p.Name) }
 
-func (a Attempt) hasCase() bool { return a.Role == OfCase || a.Role == Repeat }
+func (a Attempt) hasCase() bool { return a.Role == OfCase || a.Role == Repeat || a.Role == Replay }
 
 // expectation returns the result with which an attempt passes.
 func (p Plan) expectation(a Attempt) reports.Expectation {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -16,20 +18,24 @@ import (
 const RepeatShare = 5
 
 // A finding that has shown tonight cannot be closed, so it is repeated only to measure its rate: until it has
-// measuredHits, and at most measuringRepeats times. maxInconclusive repeats in a row end those of an example.
+// measuredHits, and at most measuringRepeats times.
 const (
 	measuredHits     = 3
 	measuringRepeats = 10
-	maxInconclusive  = 3
 )
+
+// leastToShrink is the least time in which a reproducer can be made and measured.
+const leastToShrink = time.Minute
 
 // ErrOtherShard means that another shard repeats a finding.
 var ErrOtherShard = errors.New("its test case is in another shard")
 
-// A Repeater repeats the open findings of a job against tonight's server.
+// A Repeater makes the reproducers of a job's open findings, and runs them against tonight's server.
 type Repeater struct {
-	// Plan returns the run that repeats a finding.
-	Plan func(context.Context, Tracked) (RepeatRun, error)
+	// Plan returns the run that repeats a finding, whose example is in a directory.
+	Plan func(t Tracked, dir string) (RepeatRun, error)
+	// Shrinker lacks its runner. If it has no budget, no reproducer is made.
+	Shrinker reproducer.Shrinker
 	// Budget is the time for repeats. The first may take up to Grace instead, so that a short job makes progress too.
 	Budget, Grace time.Duration
 	// Ended, if set, is called after each repeat.
@@ -39,8 +45,10 @@ type Repeater struct {
 // A RepeatRun is a run with the seed, load and faults of an example.
 type RepeatRun struct {
 	// Case is the index of the test case that supplies everything else.
-	Case int
-	Args []string
+	Case       int
+	Reproducer reproducer.Reproducer
+	// Pin is that of [reproducer.Tester].
+	Pin []string
 	// AtLeast and AtMost are its expected and its worst-case duration.
 	AtLeast, AtMost time.Duration
 }
@@ -49,7 +57,7 @@ type RepeatRun struct {
 type turns struct {
 	made, inconclusive int
 	took               time.Duration // the last one
-	over               bool
+	over, shrunk       bool
 }
 
 // Run repeats the findings in turn, until the budget is spent or more repeats would change nothing.
@@ -63,11 +71,18 @@ func (r Repeater) Run(ctx context.Context, d *Dir) error {
 			break
 		}
 		own := all[t.Example.ID]
+		dir := filepath.Join(d.Path, cmp.Or(t.Dir, filepath.Join(d.Record().Background.Evidence, t.Example.ID)))
+		toShrink := min(time.Until(deadline), r.Shrinker.Budget)
 
 		var obstacle error
-		switch run, err := r.Plan(ctx, t); {
+		switch run, err := r.Plan(t, dir); {
 		case err != nil:
 			obstacle = err
+		case !t.Example.Shrunk && !own.shrunk && toShrink >= leastToShrink:
+			own.shrunk = true
+			if err := r.shrink(ctx, d, dir, run, toShrink); err != nil && ctx.Err() == nil {
+				return err
+			}
 		case max(run.AtLeast, own.took) > max(time.Until(deadline), grace):
 			obstacle = errors.New("no time was left; raise --repeat-budget or --time-budget")
 		default:
@@ -101,7 +116,7 @@ func (t *turns) add(end End) error {
 		return nil
 	}
 	t.inconclusive++
-	if t.inconclusive < maxInconclusive {
+	if t.inconclusive < reproducer.MostInconclusive {
 		return nil
 	}
 	return fmt.Errorf("its repeats were inconclusive: %s", cmp.Or(end.Blind, end.Why))
@@ -137,15 +152,42 @@ func latest(a, b *reports.Conditions) *reports.Conditions {
 	return a
 }
 
+// shrink makes the reproducer of the example in a directory.
+func (r Repeater) shrink(ctx context.Context, d *Dir, dir string, run RepeatRun, budget time.Duration) error {
+	signature := run.Reproducer.Finding
+	example, err := reproducer.Open(dir, signature)
+	if err != nil {
+		r.ended([]string{signature}, "not shrunk: "+err.Error())
+		return nil
+	}
+	s := r.Shrinker
+	s.Budget = budget
+	s.Pin = run.Pin
+	tries := Tries{Dir: d, Attempt: Attempt{Case: run.Case}, Limit: run.AtMost + budget}
+	_, remark, err := tries.Shrink(ctx, s, run.Reproducer, example)
+	if err != nil {
+		return err
+	}
+	r.ended([]string{signature}, remark.Text)
+	return d.Publish()
+}
+
 // repeat makes one repeat. Its directory stays only if it has shown something.
 func (r Repeater) repeat(ctx context.Context, d *Dir, t Tracked, signatures []string, run RepeatRun) (End, error) {
-	a := Attempt{Role: Repeat, Case: run.Case, Example: t.Example.ID, Sought: signatures, ExampleHad: t.Example.Had}
-	a, err := d.Begin(a, "", run.Args)
-	if err == nil {
-		a, _, err = d.Run(ctx, a, run.Args, run.AtMost)
+	tries := &Tries{Dir: d, Limit: run.AtMost, Attempt: Attempt{
+		Role: Repeat, Case: run.Case, Example: t.Example.ID, Sought: signatures, ExampleHad: t.Example.Had,
+		Measured: t.Example.Measured,
+	}}
+	tester := r.Shrinker.Tester
+	tester.Runner = tries
+	tester.Pin = run.Pin
+	if len(signatures) > 1 {
+		tester.Pin = append(slices.Clip(run.Pin), reproducer.WholeLoad)
 	}
-	if err != nil {
-		return End{}, err
+	try, err := tester.Try(ctx, run.Reproducer)
+	a, made := tries.begun[try.Dir]
+	if err != nil && ctx.Err() == nil || !made {
+		return End{Why: try.Blind}, err
 	}
 
 	result := "inconclusive: " + cmp.Or(a.End.Blind, a.End.Why)
@@ -155,11 +197,12 @@ func (r Repeater) repeat(ctx context.Context, d *Dir, t Tracked, signatures []st
 	case len(a.End.Lacks) > 0:
 		result = "clean"
 	}
+	r.ended(signatures, result)
+	return *a.End, d.Publish()
+}
+
+func (r Repeater) ended(signatures []string, result string) {
 	if r.Ended != nil {
 		r.Ended(signatures, result)
 	}
-	if len(a.End.Violations) == 0 && a.End.Exits == "" {
-		err = d.Discard(a)
-	}
-	return *a.End, errors.Join(err, d.Publish())
 }

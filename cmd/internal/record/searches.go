@@ -125,6 +125,7 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 			}
 			s.tonight.add(j.Plan, a)
 		}
+		s.tonight.addShrunk(j)
 	}
 
 	forgiven := !TooManyUnknown(tally.Reasons[checking.TestedTooLittle], tally.Runs())
@@ -239,7 +240,7 @@ func (s *searches) addTo(r *Result) {
 }
 
 func (s *searches) remark(signature string, role Role) (Remark, bool) {
-	for _, r := range s.remarks {
+	for _, r := range slices.Backward(s.remarks) {
 		if r.Signature == signature && r.Role == role {
 			return r, true
 		}

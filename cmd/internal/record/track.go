@@ -60,17 +60,14 @@ type Example struct {
 	// Job and Class name its series and its test case. Without a Job, any job of its target takes it over.
 	Job   string `json:"job"`
 	Class string `json:"class"`
-	// Settings are its values of [RepeatedFlags].
+	// Settings are its values of [reproducer.LoadFlags].
 	Settings map[string]string `json:"settings,omitempty"`
 	// Had is what it had had when it showed the finding. A repeat needs the same. Earlier releases did not record it.
 	Had *reports.Conditions `json:"had,omitempty"`
-}
-
-// RepeatedFlags are the flags whose values a repeat takes from the memory: the seed, the load and the faults. None
-// names a program, a file, a host or a setting of the server.
-var RepeatedFlags = []string{
-	"canaries", "clients", "hold", "keys", "latency", "load", "mix", "nemesis", "nodes", "op-timeout", "ops-per-key",
-	"rate", "rest", "roam", "seed", "sites", "sites-apart", "time-limit", "vary", "workload",
+	// Shrunk says that a night has tried to make a reproducer of it. Measured says that it is a try of one, which is in
+	// its directory, and whose fresh tries began the count of repeats.
+	Shrunk   bool `json:"shrunk,omitempty"`
+	Measured bool `json:"measured,omitempty"`
 }
 
 // Key identifies a finding.
@@ -88,28 +85,6 @@ func (t Tracked) NeedsRaceDetector() bool {
 func TargetOf(server string) string {
 	name, _, _ := strings.Cut(server, "@")
 	return name
-}
-
-const (
-	// luck is the greatest probability with which the repeats that close a finding miss it by chance.
-	luck = 0.05
-	// minCleanRepeats allows for a bug that depends on the machine's state, which a rate does not show.
-	minCleanRepeats = 5
-	maxCleanRepeats = 100_000
-)
-
-// neededRepeats returns how many clean repeats close a finding that has shown in some of its runs.
-//
-// This is Fisher's exact test. If nothing has changed, the hits are equally likely to lie anywhere among the runs and
-// the repeats. The probability that all lie among the runs is C(runs, hits) / C(runs+repeats, hits). Unlike the plain
-// rate, that allows for how little a few hits say: a single one in 8 runs needs 152 repeats, and four need 8.
-func neededRepeats(hits, runs int) (repeats int) {
-	const rounding = 1e-9
-	for p := 1.0; p > luck+rounding && repeats < maxCleanRepeats; {
-		repeats++
-		p *= float64(runs+repeats-hits) / float64(runs+repeats)
-	}
-	return max(repeats, minCleanRepeats)
 }
 
 var statesByUrgency = []reports.FindingState{

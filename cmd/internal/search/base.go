@@ -9,10 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
-	"github.com/sunder-dev/sunder/cmd/shrink"
-	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -31,7 +29,7 @@ type Base struct {
 }
 
 const (
-	// baseTries is how many runs the base gets to show a finding.
+	// baseTries is how many runs the base gets to show a finding that has no reproducer yet.
 	baseTries = 4
 	// baseDir has those of them that showed a signature first.
 	baseDir = "base"
@@ -39,7 +37,7 @@ const (
 
 // compare tries the base for each finding that it has not been tried for.
 func (s *state) compare(ctx context.Context) error {
-	for s.Base != nil && s.failure == nil {
+	for s.Base != nil {
 		a, signatures := s.untried()
 		if signatures == nil {
 			break
@@ -49,18 +47,19 @@ func (s *state) compare(ctx context.Context) error {
 		}
 
 		s.say("building and trying the base %s for %s", s.Base.Name, strings.Join(signatures, ", "))
-		tested, err := s.tryBase(ctx, a, signatures)
-		how := fmt.Sprintf("The base %s did not show it in %s.", s.Base.Name, prose.Count(tested, "run"))
-		if err != nil {
-			how = fmt.Sprintf("The base %s could not be tested: %.2000v.", s.Base.Name, err)
+		run, seeded, err := s.openRun(a.Dir, signatures[0])
+		trial := baseTrial{Answer: reproducer.Answer{Why: fmt.Sprint(err)}}
+		if err == nil {
+			trial = s.tryBase(ctx, run, run.Ways(seeded))
 		}
-		for _, signature := range signatures {
-			if err := s.dir.AddRemark(record.Remark{Signature: signature, Role: record.OfBase, Text: how}); err != nil {
-				return err
-			}
+		if trial.Verdict == reproducer.Reproduced { // it made too few tries to speak for the others
+			signatures = signatures[:1]
+		}
+		if err := s.remarkOnBase(signatures, trial); err != nil {
+			return err
 		}
 	}
-	return s.failure
+	return nil
 }
 
 // untried returns the first attempt with findings for which the base has not been tried, and their signatures.
@@ -82,60 +81,53 @@ func (s *state) untried() (_ record.Attempt, signatures []string) {
 	return record.Attempt{}, nil
 }
 
-// tryBase repeats a run with the server of the base, from its faults and from its seed, until the base has shown all
-// the signatures. It returns the number of tries that could have shown them.
-func (s *state) tryBase(ctx context.Context, a record.Attempt, wanted []string) (tested int, err error) {
-	dir := filepath.Join(s.Out, a.Dir)
-	h, _, err := history.ReadDir(dir)
-	if err != nil {
-		return 0, err
-	}
-	test, _ := h.Test()
-	shrinker := shrink.Shrinker{Tries: 1, Args: s.Base.Pin, Out: filepath.Join(s.Out, baseDir)}
-	if err := errors.Join(s.Base.Prepare(ctx), os.MkdirAll(shrinker.Out, 0o755)); err != nil {
-		return 0, err
-	}
+// A baseTrial is the answer of the base, or the error in recording its tries.
+type baseTrial struct {
+	reproducer.Answer
+	err error
+}
 
-	var trouble string
-	shrinker.Run = func(ctx context.Context, args []string) (child.Ended, error) {
-		try := record.Attempt{Role: record.OfBase}
-		if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--schedule=") }) {
-			try.Ignored = avoided(test)
-		}
-		shown := len(s.dir.Job().InBase())
-		return s.try(ctx, try, baseDir, args, func(record.End) bool { return len(s.dir.Job().InBase()) > shown })
+// tryBase tries some ways to show the finding of a run with the server of the base.
+func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reproducer.Reproducer) (t baseTrial) {
+	if err := errors.Join(s.Base.Prepare(ctx), os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755)); err != nil {
+		t.Why = err.Error()
+		return t
 	}
-	summary, _ := reports.ReadSummary(dir) // without it, the replays are not shortened
-	shrinker.Ended = func(end child.Ended) {
-		if end.Summary == nil {
-			trouble = end.Stderr
-			return
-		}
-		for _, signature := range wanted {
-			// A replay has only the last faults, on purpose, but it needs the same build and load.
-			gap := end.Summary.CouldMiss(signature, summary.Had.Until(0))
-			if gap != nil && !s.dir.Job().InBase()[signature] {
-				trouble = gap.Why
-				return
-			}
-		}
-		tested++
+	tester := s.Shrinker.Tester
+	tester.Exact = true // the base excuses only the signatures that it shows
+	tester.Pin = append(slices.Clip(s.Base.Pin), reproducer.WholeLoad)
+	tester.Runner = &record.Tries{
+		Dir: s.dir, Below: baseDir, Limit: 2 * s.Longest, Attempt: record.Attempt{Role: record.OfBase, Ignored: run.Avoided()},
 	}
+	most := baseTries
+	if rate := ways[0].Rate; rate.Hits > 0 {
+		most = min(rate.Needed(), 2*baseTries)
+	}
+	if t.Answer, t.err = tester.Repeat(ctx, ways, most, nil); ctx.Err() != nil {
+		t = baseTrial{Answer: reproducer.Answer{Why: "the search was interrupted"}}
+	}
+	return t
+}
 
-	flags := s.flagsOf(a.Dir, test)
-	delete(flags, "fail-fast")
-	replays, _ := shrinker.Replays(flags, h, timeTo(wanted[0], summary)) // the seed remains
-	candidates := append(replays, flags)
-	missing := func(signature string) bool { return !s.dir.Job().InBase()[signature] }
-	for i := 0; i < baseTries && slices.ContainsFunc(wanted, missing); i++ {
-		if _, err := shrinker.Try(ctx, candidates[i%len(candidates)]); err != nil {
-			return tested, err
+// remarkOnBase records what the base has shown of some findings.
+func (s *state) remarkOnBase(signatures []string, t baseTrial) error {
+	text := fmt.Sprintf("The base %s did not show it in %s.", s.Base.Name, prose.Count(t.Clean, "run"))
+	switch {
+	case t.err != nil:
+		return t.err
+	case t.Verdict == reproducer.NotReproduced:
+		text = fmt.Sprintf("The base %s had %s.", s.Base.Name, t.Why)
+	case t.Verdict == reproducer.Reproduced:
+		text = fmt.Sprintf("The base %s showed it only with faults that the search avoids.", s.Base.Name)
+	case t.Clean == 0:
+		text = fmt.Sprintf("The base %s could not be tested: %.2000s.", s.Base.Name, t.Why)
+	}
+	for _, signature := range signatures {
+		if err := s.dir.AddRemark(record.Remark{Signature: signature, Role: record.OfBase, Text: text}); err != nil {
+			return err
 		}
 	}
-	if tested == 0 {
-		return 0, errors.New(strings.TrimSpace(trouble))
-	}
-	return tested, nil
+	return nil
 }
 
 // seeded is an attempt of the change, and its seed.

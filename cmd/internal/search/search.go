@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -42,7 +43,9 @@ type Search struct {
 	// Settings returns the settings that the profile randomizes for a run with these arguments.
 	Settings func(args []string) (map[string]string, error)
 	// Flags returns the flags that repeat a run with these recorded options.
-	Flags func(options map[string]string) map[string]string
+	Flags func(options map[string]string) reproducer.Flags
+	// Shrinker makes the reproducers of findings. It lacks its runner.
+	Shrinker reproducer.Shrinker
 	// Prepare, if set, builds the server before the budget begins. It may return arguments that select a build with the
 	// race detector, for one run in raceOneIn.
 	Prepare func(context.Context) (raceArgs []string, err error)
@@ -55,7 +58,7 @@ type Search struct {
 	Seed   uint64
 	// Shard is the number of this search among Shards that run at once, from 1. Both are 0 if there is only one.
 	Shard, Shards int
-	// FailFast ends the search at its first finding, which is not replayed.
+	// FailFast ends the search at its first finding, which is not shrunk.
 	FailFast bool
 
 	// Ended is called after each run, while its directory exists. Say receives other progress. Both may be nil.
@@ -63,7 +66,7 @@ type Search struct {
 	Say   func(format string, args ...any)
 	// Show, if set, displays the final result.
 	Show func(record.Result)
-	// Enough, if set, is asked after each run whether that was the last. Its findings are still replayed.
+	// Enough, if set, is asked after each run whether that was the last. Its findings are still shrunk.
 	Enough func(Run) bool
 }
 
@@ -109,14 +112,12 @@ type state struct {
 	// seen has the signatures of the runs that this search has kept, and examples counts its inconclusive runs.
 	seen     map[string]bool
 	examples map[checking.Reason]int
-	// failure is the first error in recording a replay or a run of the base. It ends the search.
-	failure error
 	// knownBugs has the descriptions of all known bugs that the runs have met.
 	knownBugs []string
-	// running and replaying are the time spent on runs and on replays of findings.
-	running, replaying time.Duration
-	// pending has the findings that wait for their replay, the oldest first.
-	pending []pendingReplay
+	// running and shrinking are the time spent on runs and on making reproducers.
+	running, shrinking time.Duration
+	// pending has the oldest finding first.
+	pending []pending
 	// unpaired has the runs whose seeds the base has not had yet.
 	unpaired []seeded
 	// mostEpisodes has the most episodes of each tolerated finding in one run.
@@ -161,7 +162,7 @@ func (s *state) search(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		if err := s.replayPending(ctx, false); err != nil {
+		if err := s.shrinkPending(ctx, false); err != nil {
 			return err
 		}
 
@@ -175,7 +176,7 @@ func (s *state) search(ctx context.Context) (err error) {
 			break
 		}
 	}
-	if err := s.replayPending(ctx, true); err != nil {
+	if err := s.shrinkPending(ctx, true); err != nil {
 		return err
 	}
 	return s.compareRates(ctx)
@@ -300,7 +301,7 @@ func (s *state) argsOf(seed uint64) []string {
 	return args
 }
 
-// learn enters a run into the ledger, plans the replay of its finding, and completes its description.
+// learn enters a run into the ledger, plans to shrink its finding, and completes its description.
 func (s *state) learn(run *Run) {
 	for _, v := range run.End.Violations {
 		if !s.seen[v.Signature] && !s.isInLedger(v) {
@@ -317,7 +318,7 @@ func (s *state) learn(run *Run) {
 		}
 		if h, _, err := history.ReadDir(filepath.Join(s.Out, run.Dir)); err == nil {
 			s.ledger.Record(h, *run.Summary)
-			s.queueReplay(*run, h)
+			s.queue(*run, h)
 		} else {
 			s.say("the ledger lacks what this run has tried: %v", err)
 		}

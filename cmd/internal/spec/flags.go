@@ -74,8 +74,10 @@ func (s *Spec) DeclareLate() {
 		s.flags.StringVar(&s.Source, "source", "", "build etcd or Consul from the working tree in this `directory`; "+
 			"among several versions it is called source, as in etcd@v3.7.5,source")
 	}
-	s.flags.StringVar(&s.pinned, pinFlag, "", "version and snapshot of the source (used by child processes)")
-	s.flags.Lookup(pinFlag).Hidden = true
+	s.flags.StringVar(&s.FailFastOn, "fail-fast-on", "",
+		"stop the load at the first violation that this `checker` finds, and at no other")
+	s.flags.StringVar(&s.pinned, PinFlag, "", "version and snapshot of the source (used by child processes)")
+	s.flags.Lookup(PinFlag).Hidden = true
 	if s.flags.Lookup("ledger") == nil {
 		s.flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
 			"least tried, and the history records the failpoints that were passed; the file is only read")

@@ -140,6 +140,11 @@ func (s *Spec) resolveTarget() (t Target, err error) {
 			return t, fmt.Errorf("--expect: %w", err)
 		}
 	}
+	if s.FailFastOn != "" {
+		if err := s.Parts.Checkers.CheckName(s.FailFastOn); err != nil {
+			return t, fmt.Errorf("--fail-fast-on: %w", err)
+		}
+	}
 	if len(s.Bugs) > 0 && len(t.Entry.Bugs) == 0 {
 		return t, fmt.Errorf("--bug: no bugs can be planted in %s; see 'sunder list bugs'", t.Name)
 	}

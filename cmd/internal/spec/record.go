@@ -20,7 +20,7 @@ func (s *Spec) command() string {
 
 // CommandLine appends the flags that are set and affect the test, except the skipped ones, and the seed.
 func (s *Spec) CommandLine(command string, skip ...string) string {
-	skip = append(skip, "seed", "quiet", "verbose", "out", "format", "detach", "lesson", "dry-run", pinFlag)
+	skip = append(skip, "seed", "quiet", "verbose", "out", "format", "detach", "lesson", "dry-run", PinFlag)
 	words := []string{command}
 	s.flags.Visit(func(flag *pflag.Flag) {
 		if !slices.Contains(skip, flag.Name) {
@@ -50,7 +50,7 @@ func FlagValue(flag *pflag.Flag) string {
 func optionsOf(flags *pflag.FlagSet) map[string]string {
 	all := map[string]string{}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		if flag.Name != "help" && flag.Name != "verbose" && flag.Name != "lesson" && flag.Name != pinFlag {
+		if flag.Name != "help" && flag.Name != "verbose" && flag.Name != "lesson" && flag.Name != PinFlag {
 			all[flag.Name] = FlagValue(flag)
 		}
 	})

@@ -22,8 +22,8 @@ type Source struct {
 	find func(dir string) (mainDir, version string, err error)
 }
 
-// pinFlag is hidden, and no part of a recorded command: a user who repeats that after a fix means the fixed code.
-const pinFlag = "pinned-source"
+// PinFlag is hidden, and no part of a recorded command: a user who repeats that after a fix means the fixed code.
+const PinFlag = "pinned-source"
 
 // Pin takes a snapshot of the tree. It returns the arguments with which other processes test that snapshot, even if the
 // user goes on editing. They are nil if s is.
@@ -35,7 +35,7 @@ func (s *Source) Pin(ctx context.Context, say io.Writer) (args []string, err err
 	if err != nil {
 		return nil, err
 	}
-	return []string{fmt.Sprintf("--%s=%s=%s", pinFlag, s.Recipe.Version, snapshot)}, nil
+	return []string{fmt.Sprintf("--%s=%s=%s", PinFlag, s.Recipe.Version, snapshot)}, nil
 }
 
 // In returns the same server in another tree, where dir corresponds to Dir.

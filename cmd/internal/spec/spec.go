@@ -51,6 +51,7 @@ type Spec struct {
 	Seed                          uint64
 	Profile, Load                 string
 	Roam, Canaries, FailFast      bool
+	FailFastOn                    string
 	Restore                       bool
 	Bugs                          []string
 	Schedule, Ledger, Source      string
@@ -179,8 +180,8 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 		Nodes: s.Nodes, Clients: cmp.Or(s.Clients, sunder.FixedClientsPerNode*s.Nodes*len(chosen)),
 		Rate: s.Rate, Roam: s.Roam, Canaries: s.Canaries,
 		TimeLimit: s.TimeLimit, OpTimeout: s.OpTimeout, LaunchTimeout: s.LaunchTimeout, RecoverTimeout: s.RecoverTimeout,
-		Speed: s.Speed, Seed: s.Seed, Deeds: s.Parts.Nemeses.Deeds(), FailFast: s.FailFast, Restore: s.Restore,
-		RecordFailpoints: s.Ledger != "",
+		Speed: s.Speed, Seed: s.Seed, Deeds: s.Parts.Nemeses.Deeds(), Restore: s.Restore,
+		FailFast: s.FailFast || s.FailFastOn != "", RecordFailpoints: s.Ledger != "",
 	}
 	if len(chosen) == 1 {
 		test.Workload, test.Workloads = chosen[0].Workload, nil

@@ -1,0 +1,186 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// This file connects package reproducer to the catalogue and to this machine.
+
+var errAttached = errors.New("stored faults are not injected into a cluster that sunder did not start")
+
+// openRun checks a user's run. It returns its finding, and the reproducer that repeats it from its seed.
+func (a app) openRun(cmd *cobra.Command, dir, finding string) (_ *reproducer.Run, r reproducer.Reproducer, err error) {
+	h, _, err := input.Open(dir, input.Sunder, cmd.ErrOrStderr())
+	if err != nil {
+		return nil, r, cmdline.Usage(cmd, err)
+	}
+	switch test, ok := h.Test(); {
+	case !ok || len(test.Options) == 0:
+		err = fmt.Errorf("%[1]s was not made by 'sunder run', so %[2]s cannot repeat it: replay its faults with "+
+			"'sunder run --schedule %[1]s' and its --target, then %[2]s that run", dir, cmd.Name())
+	case strings.Contains(test.Nemesis, spec.ManualNemesis):
+		err = fmt.Errorf("%[1]s had manual faults, which %[2]s cannot repeat: replay them with "+
+			"'sunder run --schedule %[1]s', and %[2]s that run", dir, cmd.Name())
+	case test.Options["attach"] != "":
+		err = errAttached
+	}
+	if err != nil {
+		return nil, r, cmdline.Usage(cmd, err)
+	}
+
+	results, err := a.Checkers.Run(cmd.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
+	if err != nil {
+		return nil, r, err
+	}
+	if v := checking.Worst(results); v != checking.Invalid {
+		return nil, r, cmdline.Usage(cmd, fmt.Errorf("%s is %s; %s needs an invalid run", dir, v, cmd.Name()))
+	}
+	run, err := reproducer.Of(dir, h, results, finding)
+	if err != nil {
+		return nil, r, cmdline.Usage(cmd, fmt.Errorf("--finding: %w", err))
+	}
+	return run, run.Seeded(a.changed(run.Test.Options)), nil
+}
+
+// changed returns the options of a run that differ from the defaults, and those that shrinking may reduce.
+func (a app) changed(options map[string]string) reproducer.Flags {
+	flags := reproducer.Flags{}
+	applies := a.applies()
+	always := []string{"target", "seed", "nodes", "clients", "keys", "time-limit", "nemesis", "workload"}
+	newRunCommand(a).Flags().VisitAll(func(f *pflag.Flag) {
+		value, known := options[f.Name]
+		switch {
+		case f.Name == "nemesis" && options["schedule"] != "": // the schedule replaces the nemesis
+		case !known, strings.HasPrefix(f.Name, "check-"), !applies(f.Name, options["workload"]):
+		case value != spec.FlagValue(f), slices.Contains(always, f.Name):
+			flags[f.Name] = value
+		}
+	})
+	return flags
+}
+
+// applies returns a function that reports whether a flag may be given with a list of workloads.
+func (a app) applies() func(flag, workloads string) bool {
+	f := runFlags{app: a}
+	a.newRun(&f)
+	return func(flag, workloads string) bool {
+		otherKind := func(o spec.Owner) bool { return o.Kind != "workload" }
+		return f.spec.Parts.Applies(flag, workloads) || slices.ContainsFunc(f.spec.Parts.Owners[flag], otherKind)
+	}
+}
+
+// shrinker returns a shrinker with the default settings, which lacks a runner.
+func (a app) shrinker() reproducer.Shrinker {
+	return reproducer.Shrinker{
+		Tester: reproducer.Tester{Check: a.checkTry}, Applies: a.applies(),
+		Budget: reproducer.DefaultBudget, Tries: reproducer.DefaultTries, Need: reproducer.DefaultNeed,
+	}
+}
+
+// checkTry implements [reproducer.Tester].Check.
+func (a app) checkTry(args []string) (needs []string, err error) {
+	p, err := a.planOf(args)
+	if err != nil {
+		return nil, err
+	}
+	_ = targetset.Close(p.Test.Target) // idle connections
+	if p.Mode != nil {
+		return nil, errAttached
+	}
+
+	var all []capability.Name
+	for _, d := range p.Test.Demands() {
+		all = slices.Concat(all, d.Needs, d.OfTarget)
+	}
+	if p.Test.Speed > 1 {
+		all = append(all, capability.NodeClock)
+	}
+	for _, name := range all {
+		needs = append(needs, string(name))
+	}
+	return needs, nil
+}
+
+// tester builds the server of a reproducer, and returns a tester whose runs go into the directory out.
+func (a app) tester(ctx context.Context, r reproducer.Reproducer, out string, say io.Writer) (reproducer.Tester, error) {
+	t := reproducer.Tester{Runner: tryRunner{a, out}, Check: a.checkTry}
+	t.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
+
+	err := r.WithDraft(func(args []string) error {
+		p, err := a.planOf(args)
+		if err != nil {
+			return err
+		}
+		_ = targetset.Close(p.Test.Target) // idle connections
+		if t.Pin, err = p.Source.Pin(ctx, say); err != nil {
+			return err
+		}
+		return a.prepare(ctx, slices.Concat(args, t.Pin), say)
+	})
+	return t, err
+}
+
+// A tryRunner makes runs in a directory that has no record.
+type tryRunner struct {
+	app
+	out string
+}
+
+func (r tryRunner) Begin(args []string) (string, error) { return r.system().NewDir(r.out, args) }
+
+func (r tryRunner) Run(ctx context.Context, dir string, args []string) (child.Ended, error) {
+	test, _ := r.describe(args) // the tester has checked them
+	limited, cancel := context.WithTimeout(ctx, longest(&test))
+	defer cancel()
+	end, err := r.system().Run(limited, dir, args)
+	if err == nil {
+		return end, nil
+	}
+	end.Code = child.Error
+	end.Stderr = err.Error()
+	return end, r.sweep(context.WithoutCancel(ctx), dir)
+}
+
+func (r tryRunner) Discard(dir string) error {
+	_ = os.Remove(filepath.Join(r.out, "latest")) // the run's link, if it could make one
+	return os.RemoveAll(dir)
+}
+
+// makeOut creates the output directory of a command, and returns its path.
+func makeOut(given, command string) (string, error) {
+	out := cmp.Or(given, filepath.Join(sunder.DefaultOut, command+"-"+time.Now().UTC().Format("20060102T150405.000")))
+	return out, os.MkdirAll(out, 0o755)
+}
+
+func printOthers(w io.Writer, others map[string]string) {
+	for _, signature := range slices.Sorted(maps.Keys(others)) {
+		report := filepath.Join(others[signature], reports.HTMLFile)
+		fmt.Fprintln(w, console.OneLine(fmt.Sprintf("another finding, which does not count: %s in %s", signature, report)))
+	}
+}

@@ -1,0 +1,106 @@
+package record
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+)
+
+// Tries is the [reproducer.Runner] of a job: each try is an attempt. It is not safe for concurrent use.
+type Tries struct {
+	Dir *Dir
+	// Attempt is the pattern of the attempts, Below the subdirectory that has them, and Limit the time for each.
+	Attempt Attempt
+	Below   string
+	Limit   time.Duration
+
+	// begun has the attempts by their paths, and needed those that the job's outputs may name.
+	begun  map[string]Attempt
+	needed map[string]bool
+}
+
+// Begin implements [reproducer.Runner].
+func (t *Tries) Begin(args []string) (string, error) {
+	if t.begun == nil {
+		t.begun = map[string]Attempt{}
+		t.needed = map[string]bool{}
+	}
+	a, err := t.Dir.Begin(t.Attempt, t.Below, args)
+	dir := filepath.Join(t.Dir.Path, a.Dir)
+	t.begun[dir] = a
+	return dir, err
+}
+
+// Run implements [reproducer.Runner]. It publishes the result if the try adds to it.
+func (t *Tries) Run(ctx context.Context, dir string, args []string) (child.Ended, error) {
+	a, end, err := t.Dir.Run(ctx, t.begun[dir], args, t.Limit)
+	t.begun[dir] = a
+	t.needed[dir] = t.Dir.Job().isEvidence(a)
+	if err == nil && t.needed[dir] {
+		err = t.Dir.Publish()
+	}
+	return end, err
+}
+
+// Discard implements [reproducer.Runner].
+func (t *Tries) Discard(dir string) error {
+	if t.needed[dir] {
+		return nil
+	}
+	return t.Dir.Discard(t.begun[dir])
+}
+
+// isEvidence reports whether an attempt is the first with one of its violations, or among the first with an exit.
+func (j Job) isEvidence(a Attempt) bool {
+	unseen, exits := a.End.Signatures(), 0
+	for _, other := range j.Attempts {
+		sameServer := (other.Role == OfBase) == (a.Role == OfBase)
+		if other.Number == a.Number || other.End == nil || !sameServer {
+			continue
+		}
+		unseen = slices.DeleteFunc(unseen, func(s string) bool { return slices.Contains(other.End.Signatures(), s) })
+		if other.End.Exits != "" {
+			exits++
+		}
+	}
+	return len(unseen) > 0 || a.End.Exits != "" && exits < MaxExamples && a.Role != OfBase
+}
+
+// Shrink makes the reproducer of a finding, puts it into the directory of a hit, and records what it has achieved.
+func (t *Tries) Shrink(
+	ctx context.Context, s reproducer.Shrinker, seeded reproducer.Reproducer, run *reproducer.Run,
+) (reproducer.Result, Remark, error) {
+	t.Attempt.Role = Replay
+	t.Attempt.Ignored = run.Avoided()
+	s.Runner = t
+	result, err := s.Shrink(ctx, seeded, run)
+
+	remark := Remark{Signature: seeded.Finding, Role: Replay, Target: TargetOf(run.Test.Target)}
+	switch {
+	case errors.Is(err, reproducer.ErrNoVerdict):
+		remark.Text = fmt.Sprintf("It could not be shrunk: %.300v.", err)
+	case err != nil && ctx.Err() == nil, result.Made == 0, ctx.Err() != nil && result.Hit.Dir == "":
+		return result, remark, err
+	case result.Hit.Dir == "":
+		remark.Text = fmt.Sprintf("None of %d tries with other faults or its seed showed it again.", result.Made)
+	default:
+		if err := result.Write(result.Hit.Dir); err != nil {
+			return result, remark, err
+		}
+		remark.Command = "sunder repeat " + child.Quote(result.Hit.Dir)
+		remark.Attempt = t.begun[result.Hit.Dir].Number
+		remark.Hits = result.Rate.Hits
+		remark.Tries = result.Rate.Tries
+		remark.Text = "No time was left to measure its reproducer."
+		if remark.Tries > 0 {
+			remark.Text = fmt.Sprintf("Its reproducer showed it in %s.", result.Rate)
+		}
+	}
+	return result, remark, t.Dir.AddRemark(remark)
+}

@@ -1,0 +1,133 @@
+package reproducer
+
+import (
+	"encoding/csv"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+)
+
+// Flags are flags of 'sunder run', without their dashes.
+type Flags map[string]string
+
+// LoadFlags choose the seed, the load and the faults. None names a program, a file, a host or a setting of the server.
+var LoadFlags = []string{
+	"canaries", "clients", "hold", "keys", "latency", "load", "mix", "nemesis", "nodes", "op-timeout", "ops-per-key",
+	"rate", "rest", "roam", "seed", "sites", "sites-apart", "time-limit", "vary", "workload",
+}
+
+// ServerFlags say which server is tested.
+var ServerFlags = []string{"bug", "image", "program", "source", "target"}
+
+// notStored are the flags that the one who runs a reproducer decides.
+var notStored = []string{"dry-run", "expect", "fail-fast", "fail-fast-on", "format", "out", "profile", "quiet"}
+
+// pathFlags may name files, and pairFlags have lists of name=value.
+var (
+	pathFlags = []string{"accept", "hosts", "ledger", "program", "schedule", "server-config", "source", "target"}
+	pairFlags = []string{"limits", "target-flag"}
+)
+
+// Args returns the flags as arguments.
+func (f Flags) Args() (args []string) {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		args = append(args, "--"+name+"="+f[name])
+	}
+	return args
+}
+
+// MarshalYAML writes the values as words.
+func (f Flags) MarshalYAML() (any, error) {
+	words := map[string]Word{}
+	for name, value := range f {
+		words[name] = Word(value)
+	}
+	return words, nil
+}
+
+// A Word is a text that has no quotes if it is a number or a truth value.
+type Word string
+
+var unquoted = regexp.MustCompile(`^(true|false|0|[1-9]\d{0,17})$`)
+
+// MarshalYAML implements [yaml.BytesMarshaler].
+func (w Word) MarshalYAML() ([]byte, error) {
+	if unquoted.MatchString(string(w)) {
+		return []byte(w), nil
+	}
+	return yaml.Marshal(string(w))
+}
+
+func (f Flags) without(names ...string) Flags {
+	rest := Flags{}
+	for name, value := range f {
+		if !slices.Contains(names, name) {
+			rest[name] = value
+		}
+	}
+	return rest
+}
+
+func (f Flags) with(name, value string) Flags {
+	changed := f.without(name)
+	if value != "" {
+		changed[name] = value
+	}
+	return changed
+}
+
+// parts returns the pairs of a flag that has pairs, and otherwise its value.
+func (f Flags) parts(name string) []string {
+	value := f[name]
+	if value == "" {
+		return nil
+	}
+	if slices.Contains(pairFlags, name) && strings.Count(value, "=") > 1 { // as package pflag reads them
+		if pairs, err := csv.NewReader(strings.NewReader(value)).Read(); err == nil {
+			return pairs
+		}
+	}
+	return []string{value}
+}
+
+// withParts is the inverse of [Flags.parts].
+func (f Flags) withParts(name string, parts []string) Flags {
+	joined := strings.Join(parts, ",")
+	if !slices.Contains(pairFlags, name) || strings.Count(joined, "=") <= 1 {
+		return f.with(name, joined)
+	}
+	var line strings.Builder
+	_ = csv.NewWriter(&line).WriteAll([][]string{parts}) // a builder cannot fail
+	return f.with(name, strings.TrimSuffix(line.String(), "\n"))
+}
+
+// Common returns the flags with only those parts of one flag that other has too.
+func (f Flags) Common(name string, other Flags) Flags {
+	absent := func(part string) bool { return !slices.Contains(other.parts(name), part) }
+	return f.withParts(name, slices.DeleteFunc(f.parts(name), absent))
+}
+
+// locate replaces each relative path that leads nowhere by the nearest one in or above dir that does.
+func (f Flags) locate(dir string) Flags {
+	top, _ := filepath.Abs(dir) // without a working directory, no path is found
+	for _, name := range pathFlags {
+		isBuiltIn := name == "target" && !strings.ContainsAny(f[name], "./")
+		if f[name] == "" || isBuiltIn {
+			continue
+		}
+		paths := strings.Split(f[name], ",")
+		for i, path := range paths {
+			for above := top; !exists(paths[i]) && above != filepath.Dir(above); above = filepath.Dir(above) {
+				if found := filepath.Join(above, path); !filepath.IsAbs(path) && exists(found) {
+					paths[i] = found
+				}
+			}
+		}
+		f = f.with(name, strings.Join(paths, ","))
+	}
+	return f
+}

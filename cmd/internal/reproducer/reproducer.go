@@ -1,0 +1,242 @@
+// Package reproducer runs a finding again. It is the one way to do so, for people, searches and nights alike.
+//
+// A [Reproducer] is a small file. A [Shrinker] makes one from an invalid [Run], and [Tester.Repeat] uses one to decide
+// whether a server has the bug. Both make their runs, which are called tries, through a [Tester].
+package reproducer
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// File is the name of a reproducer in a directory.
+const File = "reproducer.yaml"
+
+// Version is the version of the format.
+const Version = 1
+
+// A Reproducer says how to show a finding again. "sunder shrink" writes it, and "sunder repeat" and suites run it.
+// A relative path in it is looked for in the working directory, and then in the file's directory and those above it.
+type Reproducer struct {
+	// Version is the version of the format, 1. A file may leave it out.
+	Version int `yaml:"version"`
+	// About describes the violation.
+	About string `yaml:"about,omitempty"`
+	// Finding is its signature. A try shows the same bug if the same checker finds a violation or, for a crash, if it
+	// has this very signature.
+	Finding string `yaml:"finding"`
+	// Target, Fleet, Workload, Nemesis and Seed are as in the entry of a suite, but have one value each.
+	Target   string `yaml:"target,omitempty"`
+	Fleet    string `yaml:"fleet,omitempty"`
+	Workload string `yaml:"workload,omitempty"`
+	Nemesis  string `yaml:"nemesis,omitempty"`
+	Seed     Word   `yaml:"seed,omitempty"`
+	// Flags are other flags of "sunder run", without their dashes. No setting is randomized. A value that may be secret
+	// is written as "${SUNDER_SECRET_NAME}", and read from that environment variable.
+	Flags Flags `yaml:"flags,omitempty"`
+	// Schedule has the steps, in place of a nemesis.
+	Schedule *Schedule `yaml:"schedule,omitempty"`
+	// Needs lists what the steps and the settings need of a fleet and a build. With "race-detector", other versions
+	// are built with it too.
+	Needs []string `yaml:"needs,omitempty,flow"`
+	// Rate is what fresh tries have shown. Remove it after an edit, and "sunder repeat" measures it when it needs it.
+	Rate Rate `yaml:"rate,omitempty,flow"`
+	// Necessary lists the parts without which the finding did not show reliably.
+	Necessary []string `yaml:"necessary,omitempty"`
+
+	// secrets has the placeholders of the values that are never written.
+	secrets map[string]string
+}
+
+// A Schedule has the fields of a schedule file.
+type Schedule struct {
+	// Every repeats the steps with this period.
+	Every fault.Duration `yaml:"every,omitempty"`
+	// Faults are the steps, as sentences or objects. A try proves nothing unless each acts in a quarter of its rounds.
+	Faults []Step `yaml:"faults"`
+}
+
+// A Step is a fault of a schedule, which the nemesis parses.
+type Step struct {
+	sentence string
+	object   json.RawMessage
+	// comment describes an object in words.
+	comment string
+}
+
+// UnmarshalYAML is called by [yamlfile.Document.Decode].
+func (s *Step) UnmarshalYAML(decode func(any) error) (err error) {
+	if decode(&s.sentence) == nil {
+		return nil
+	}
+	var object any
+	if err := decode(&object); err != nil {
+		return err
+	}
+	s.object, err = json.Marshal(object)
+	return err
+}
+
+// MarshalYAML writes the step on one line.
+func (s Step) MarshalYAML() ([]byte, error) {
+	if s.object == nil {
+		return yaml.Marshal(s.sentence)
+	}
+	var fields yaml.MapSlice
+	if err := yaml.UnmarshalWithOptions(s.object, &fields, yaml.UseOrderedMap()); err != nil {
+		return nil, err
+	}
+	return yaml.MarshalWithOptions(fields, yaml.Flow(true))
+}
+
+// A Rate says how often a reproducer has shown its finding, in tries that played no part in choosing it.
+type Rate struct {
+	Hits  int `yaml:"hits"`  // the tries that showed it
+	Tries int `yaml:"tries"` // all tries
+	// Avoided names the known bugs whose triggers those tries left out, and that therefore are not needed.
+	Avoided []string `yaml:"avoided,omitempty"`
+}
+
+func (r Rate) String() string { return fmt.Sprintf("%d of %d tries", r.Hits, r.Tries) }
+
+// Read reads a user's file. It fills in the secrets, and finds the paths.
+func Read(path string) (Reproducer, error) {
+	r, err := ReadStored(path)
+	if err != nil {
+		return r, err
+	}
+	if err := r.fillSecrets(); err != nil {
+		return r, fmt.Errorf("%s: %w", path, err)
+	}
+	return r.With(r.Settings().locate(filepath.Dir(path))), nil
+}
+
+// ReadStored reads a file as data: it consults neither the environment nor other files.
+func ReadStored(path string) (r Reproducer, _ error) {
+	doc, err := yamlfile.Load(path, &r)
+	if err != nil {
+		return r, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {
+		if r.fields()[name] != nil || slices.Contains(notStored, name) {
+			return r, doc.Wrap("flags."+name, errors.New("a reproducer cannot have this among its flags"))
+		}
+	}
+
+	switch {
+	case r.Version > Version:
+		return r, doc.Wrap("version", fmt.Errorf("this sunder reads only version %d", Version))
+	case r.Finding == "":
+		return r, fmt.Errorf("%s is not a reproducer: it names no finding", path)
+	case r.Schedule != nil && r.Nemesis != "":
+		return r, doc.Wrap("nemesis", errors.New("a schedule replaces the nemesis; remove one of them"))
+	case r.Rate.Hits < 0 || r.Rate.Hits > r.Rate.Tries:
+		return r, doc.Wrap("rate", fmt.Errorf("%s is not a rate", r.Rate))
+	}
+	return r, nil
+}
+
+// WithDraft passes the arguments of a try to use, while a temporary file has the reproducer.
+func (r Reproducer) WithDraft(use func(args []string) error) (err error) {
+	dir, err := os.MkdirTemp("", "sunder-try-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	path := filepath.Join(dir, File)
+	if err := r.Write(path); err != nil {
+		return err
+	}
+	return use(r.Args(path))
+}
+
+// Write replaces a file with the reproducer.
+func (r Reproducer) Write(path string) error {
+	text, err := r.encode()
+	if err != nil {
+		return err
+	}
+	return reports.ReplaceFile(path, func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	})
+}
+
+func (r Reproducer) encode() ([]byte, error) {
+	r = r.withoutSecrets()
+	r.Version = Version
+	comments := yaml.CommentMap{}
+	for i, s := range cmp.Or(r.Schedule, &Schedule{}).Faults {
+		if s.comment != "" {
+			comments[fmt.Sprintf("$.schedule.faults[%d]", i)] = []*yaml.Comment{yaml.HeadComment(" " + s.comment)}
+		}
+	}
+	text := bytes.NewBufferString("# Run this with: sunder repeat FILE\n")
+	err := yaml.NewEncoder(text, yaml.WithComment(comments), yaml.IndentSequence(true)).Encode(r)
+	return text.Bytes(), err
+}
+
+// fields returns the settings that are not among the flags.
+func (r *Reproducer) fields() map[string]*string {
+	return map[string]*string{
+		"target": &r.Target, "fleet": &r.Fleet, "workload": &r.Workload, "nemesis": &r.Nemesis, "seed": (*string)(&r.Seed),
+	}
+}
+
+// Settings returns all flags of its runs, except for the schedule.
+func (r Reproducer) Settings() Flags {
+	all := Flags{}
+	maps.Copy(all, r.Flags)
+	for name, value := range r.fields() {
+		if *value != "" {
+			all[name] = *value
+		}
+	}
+	return all
+}
+
+// With returns the reproducer with other settings.
+func (r Reproducer) With(settings Flags) Reproducer {
+	r.Flags = settings.without(notStored...)
+	for name, value := range r.fields() {
+		*value = r.Flags[name]
+		delete(r.Flags, name)
+	}
+	return r
+}
+
+// On returns the reproducer for another server, which some of [ServerFlags] name.
+func (r Reproducer) On(server Flags) Reproducer {
+	settings := r.Settings().without(ServerFlags...)
+	maps.Copy(settings, server)
+	return r.With(settings)
+}
+
+// RunFlags returns the flags of a run of the reproducer in this file.
+func (r Reproducer) RunFlags(path string) Flags {
+	all := r.Settings()
+	all["profile"] = "fixed"
+	if r.Schedule != nil {
+		all["schedule"] = path
+	}
+	return all
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

@@ -1,0 +1,170 @@
+package reproducer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/story"
+)
+
+// A Run is what an invalid run says about one of its findings.
+type Run struct {
+	Dir  string
+	Test history.Test
+
+	finding checking.Finding
+	// workload is the one whose calls showed the finding, if the run had several.
+	workload string
+	about    string
+	// elapsed is how long the load had lasted at the violation.
+	elapsed time.Duration
+	// calm says that no fault was near the violation.
+	calm bool
+	// round has all faults that began before the violation.
+	round round
+}
+
+// Open reads the run in a directory, as [Of] does. It also takes a finding that shows only once the others are accepted.
+func Open(dir, signature string) (*Run, error) {
+	h, _, err := history.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(filepath.Join(dir, reports.ResultsFile))
+	if err != nil {
+		return nil, err
+	}
+	stored, err := checking.Decode[struct{ Results []checking.Result }](text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	run, err := Of(dir, h, stored.Results, signature)
+	if err != nil {
+		if run, err = Of(dir, h, stored.Results, ""); err == nil {
+			run.finding = checking.Finding{Signature: signature}
+		}
+	}
+	return run, err
+}
+
+// Of returns a run for its finding with a signature or, if that is empty, for the one that its story tells.
+func Of(dir string, h *history.History, results []checking.Result, signature string) (*Run, error) {
+	result, err := resultWith(h, results, signature)
+	if err != nil {
+		return nil, err
+	}
+	test, _ := h.Test()
+	r := &Run{Dir: dir, Test: test, finding: result.Findings[0], workload: result.Workload}
+
+	told := story.Of(h, []checking.Result{result})
+	at := cmp.Or(told.At, h.End())
+	load, _ := h.Notes().Phase(history.PhaseLoad)
+	r.about = told.Headline
+	r.calm = told.Calm
+	r.elapsed = max(0, min(cmp.Or(r.finding.At, at), load.To, h.End())-load.From)
+	r.round = roundOf(h, at, told.Facts)
+	return r, nil
+}
+
+// resultWith returns an invalid result with only the finding that [Of] describes.
+func resultWith(h *history.History, results []checking.Result, signature string) (checking.Result, error) {
+	var all []string
+	worst := story.Of(h, results)
+	for _, result := range results {
+		for _, f := range result.Violations(h) {
+			f.Signature = cmp.Or(f.Signature, result.Checker)
+			isWorst := result.Checker == worst.Checker && f.Anomaly.Name == worst.Anomaly
+			if signature == "" && isWorst || f.HasSignature(signature) {
+				result.Verdict = checking.Invalid
+				result.Findings = []checking.Finding{f}
+				return result, nil
+			}
+			all = append(all, f.Signature)
+		}
+	}
+	if all == nil {
+		return checking.Result{}, errors.New("the run has no violation")
+	}
+	slices.Sort(all)
+	return checking.Result{}, fmt.Errorf("the run has no finding %s, but %s", signature,
+		strings.Join(slices.Compact(all), ", "))
+}
+
+// Avoided returns the signatures of the known bugs that the run avoided. A schedule no longer avoids them.
+func (r *Run) Avoided() (signatures []string) {
+	for _, b := range r.Test.KnownBugs {
+		if b.Avoided != "" {
+			signatures = append(signatures, b.Signatures...)
+		}
+	}
+	return signatures
+}
+
+// maxAbout limits the description of a violation.
+const maxAbout = 400
+
+// Seeded returns the reproducer that repeats the run from its seed. flags are its options that are not defaults.
+func (r *Run) Seeded(flags Flags) Reproducer {
+	// Tomorrow's default version may have the fix, and other faults may choose another fleet.
+	supplied := flags["source"]+flags["program"]+flags["image"] != ""
+	if !supplied && strings.HasPrefix(r.Test.Target, flags["target"]+"@v") {
+		flags = flags.with("target", r.Test.Target)
+	}
+	flags = flags.with("fleet", cmp.Or(flags["fleet"], r.Test.Fleet))
+
+	if reports.Expectation(r.Test.Options["expect"]).AllowsViolation() && flags["bug"] == "" {
+		flags = flags.with("known-bugs", cmp.Or(flags["known-bugs"], "fail")) // as the expectation implied
+	}
+	if known := r.finding.Known; known != nil && flags["known-bugs"] == "fail" { // others must not pass for this one
+		flags["known-bugs"] = "fail:" + known.Name()
+	}
+	if input := filepath.Join(r.Dir, ledger.InputFile); exists(input) { // the run may have been moved
+		flags["ledger"] = input
+	}
+
+	seeded := Reproducer{About: foreign.Clip(r.about, maxAbout), Finding: r.finding.Signature}.With(flags)
+	seeded.FindSecrets(r.Test.Drawn)
+	if r.Test.RaceDetector || strings.Contains(r.Test.Target, "+race") {
+		seeded.Needs = []string{string(checking.RaceDetector)}
+	}
+	return seeded
+}
+
+// Ways returns the ways to repeat a run that has not been shrunk: from its seed, and from its last faults.
+func (r *Run) Ways(seeded Reproducer) []Reproducer {
+	replays := seeded.replaying(r.round)
+	return append([]Reproducer{seeded}, replays[:min(1, len(replays))]...)
+}
+
+// Replays returns reproducers that repeat the last few, and then all, of the faults that a history has until some time
+// of its load, or until its end if that is 0.
+func (r Reproducer) Replays(h *history.History, until time.Duration) ([]Reproducer, error) {
+	if _, err := fault.ScheduleOf(h); err != nil {
+		return nil, err
+	}
+	load, _ := h.Notes().Phase(history.PhaseLoad)
+	return r.replaying(roundOf(h, load.From+cmp.Or(until, h.End()), nil)), nil
+}
+
+func (r Reproducer) replaying(recorded round) (all []Reproducer) {
+	limit, _ := time.ParseDuration(r.Flags["time-limit"]) // a run has accepted it
+	windows := recorded.windows()
+	for i, w := range windows {
+		if i == 0 || i == len(windows)-1 && len(w.steps) > len(windows[0].steps) {
+			all = append(all, candidate{r.Settings(), w}.reproducer(r, limit))
+		}
+	}
+	return all
+}

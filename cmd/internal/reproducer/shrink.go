@@ -1,0 +1,437 @@
+package reproducer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// A Shrinker makes a reproducer. It first looks for steps that show the finding soon, then removes what they do not
+// need, and finally measures the result.
+//
+// A few minutes allow only some twenty tries, so each is short and ends at its hit. Candidates are compared by their
+// mean time to the violation, which a try measures whatever its length.
+type Shrinker struct {
+	Tester
+	// Budget limits the time. A candidate gets up to Tries tries, and counts once Need of them are hits.
+	Budget      time.Duration
+	Tries, Need int
+	// Applies, if set, reports whether a flag may be given with some workloads.
+	Applies func(flag, workloads string) bool
+	// Improved, if set, receives each result that is better than the last.
+	Improved func(Result) error
+}
+
+// The defaults of a [Shrinker].
+const (
+	DefaultBudget = 5 * time.Minute
+	DefaultTries  = 3
+	DefaultNeed   = 2
+)
+
+const (
+	// The load of a try lasts from leastLoad to mostLoad, unless a round is longer. With the start of the cluster and
+	// the check, mostLoad is about a minute.
+	leastLoad, mostLoad = 6 * time.Second, 50 * time.Second
+	// soon is a mean time to the violation with which 98 % of the longest tries are hits.
+	soon = 12 * time.Second
+)
+
+// ErrNoVerdict means that the tries could not be made.
+var ErrNoVerdict = errors.New("no run reached a verdict")
+
+// A Result is a reproducer with its evidence.
+type Result struct {
+	Reproducer
+	// Hit is a try of it that has shown the finding. It is zero if nothing has reproduced that.
+	Hit Try
+	// Untried names the parts that may not be needed, but for whose removal no time was left.
+	Untried []string
+	// Made counts all tries.
+	Made int
+
+	round round
+}
+
+// Write writes the reproducer, and the report for the server's maintainers, into a directory.
+func (r Result) Write(dir string) error {
+	if err := r.Reproducer.Write(filepath.Join(dir, File)); err != nil {
+		return err
+	}
+	report := bugreport.Report{
+		Dir: r.Hit.Dir, Signature: r.Hit.Hit, Settings: r.withoutSecrets().Settings(),
+		Hits: r.Rate.Hits, Tries: r.Rate.Tries, Necessary: r.Necessary,
+	}
+	if len(r.round.steps) > 0 {
+		report.Steps, report.Every = r.round.schedule()
+	}
+	var text strings.Builder
+	if err := report.Write(&text); err != nil {
+		return fmt.Errorf("write %s: %w", bugreport.File, err)
+	}
+	return reports.ReplaceFile(filepath.Join(dir, bugreport.File), func(w io.Writer) error {
+		_, err := io.WriteString(w, r.Mask(text.String()))
+		return err
+	})
+}
+
+// A tally is what the tries of a candidate have shown.
+type tally struct {
+	hits, tries int
+	// judged counts the tries of a reduction that have reached a verdict.
+	judged int
+	// exposure is the load until the violations, and all of it in the other tries.
+	exposure time.Duration
+	// hit is the last one, and run what it says about the finding.
+	hit Try
+	run *Run
+}
+
+// meanTime returns the mean time to the violation. The candidate must have a hit.
+func (t *tally) meanTime() time.Duration { return t.exposure / time.Duration(t.hits) }
+
+// shrinking is the state of [Shrinker.Shrink].
+type shrinking struct {
+	*Shrinker
+	base Reproducer
+	// tallies are by the key of a candidate, and without by the id of a reduction.
+	tallies, without map[string]*tally
+	// best has a hit if found is set.
+	best  candidate
+	found bool
+	made  int
+	// trouble is the error of the last try, as long as none has reached a verdict.
+	trouble string
+}
+
+// Shrink returns the best reproducer that it has found, even with an error. seeded repeats the run, which may be nil.
+func (s *Shrinker) Shrink(ctx context.Context, seeded Reproducer, run *Run) (Result, error) {
+	st := &shrinking{Shrinker: s, base: seeded, tallies: map[string]*tally{}, without: map[string]*tally{}}
+	deadline := time.Now().Add(s.Budget)
+	until := func(end time.Time, phase func(context.Context) error) error {
+		limited, cancel := context.WithDeadline(ctx, end)
+		defer cancel()
+		if err := phase(limited); !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+		return ctx.Err()
+	}
+
+	err := until(deadline, func(ctx context.Context) error { return st.raise(ctx, cmp.Or(run, &Run{})) })
+	if !st.found {
+		if err == nil && st.trouble != "" {
+			err = fmt.Errorf("%w: %s", ErrNoVerdict, st.trouble)
+		}
+		return Result{Reproducer: seeded, Made: st.made}, err
+	}
+	if err == nil {
+		err = until(deadline.Add(-min(st.timeToMeasure(), s.Budget/2)), st.reduce)
+	}
+
+	result := st.result()
+	if err == nil {
+		err = until(deadline, func(ctx context.Context) error { return st.measure(ctx, &result) })
+	}
+	return result, errors.Join(err, st.releaseAllBut(result.Hit))
+}
+
+func (s *shrinking) tallyOf(c candidate) *tally {
+	if s.tallies[c.key()] == nil {
+		s.tallies[c.key()] = &tally{}
+	}
+	return s.tallies[c.key()]
+}
+
+// try makes one try of a candidate, and counts it.
+func (s *shrinking) try(ctx context.Context, c candidate, limit time.Duration) (Try, error) {
+	r := c.reproducer(s.base, min(limit, max(mostLoad, c.round.shortestLoad(1))))
+	try, err := s.Try(ctx, r)
+	if err != nil && try.Hit == "" {
+		return try, err
+	}
+
+	t := s.tallyOf(c)
+	t.tries++
+	if try.Judged {
+		s.trouble = ""
+	} else if s.trouble != "" || s.made == 0 {
+		s.trouble = try.Blind
+	}
+	s.made++
+	if try.Refused {
+		t.tries = s.Tries
+		return try, nil
+	}
+	s.say("%s for %s: %.200s", c, r.Flags["time-limit"], try)
+	if try.Hit == "" {
+		t.exposure += max(try.load, limit)
+		return try, nil
+	}
+
+	run, openErr := Open(try.Dir, try.Hit)
+	if openErr != nil { // it is a hit all the same
+		run = &Run{elapsed: try.load}
+	}
+	err = cmp.Or(err, s.release(t.hit))
+	t.hits++
+	t.exposure += max(run.elapsed, time.Second)
+	t.hit = try
+	t.run = run
+	return try, err
+}
+
+// starts returns the first candidates, the most promising first: windows of the run's faults under the load that showed
+// the finding, and then under the whole load.
+func (s *shrinking) starts(run *Run) (all []candidate) {
+	whole := candidate{flags: s.base.Settings().without("ledger", "time-limit")}
+	focused := s.withWorkloads(whole, cmp.Or(run.workload, whole.flags["workload"]))
+	windows := run.round.windows()
+	if run.calm {
+		all = append(all, focused.withoutFaults())
+	}
+	for i, w := range windows {
+		all = append(all, focused.withRound(w))
+		if i < 2 {
+			w.timed = true
+			all = append(all, whole.withRound(w), focused.denser().withRound(w))
+		}
+	}
+	if whole.flags["schedule"] == "" || len(windows) == 0 { // a reproducer names no other schedule
+		all = slices.Insert(all, min(len(all), 6), whole)
+	}
+	return all
+}
+
+// withWorkloads returns a candidate with fewer workloads, and without the options of the others.
+func (s *shrinking) withWorkloads(c candidate, workloads string) candidate {
+	c.flags = c.flags.with("workload", workloads)
+	if s.Applies != nil && workloads != "" {
+		maps.DeleteFunc(c.flags, func(flag, _ string) bool { return !s.Applies(flag, workloads) })
+	}
+	return c
+}
+
+// raise looks for a candidate that shows the finding soon. Once any has shown it, it stops at half of the budget.
+func (s *shrinking) raise(ctx context.Context, run *Run) error {
+	half := time.Now().Add(s.Budget / 2)
+	pool := s.starts(run)
+	for !s.found || time.Now().Before(half) {
+		c, ok := s.mostPromising(pool)
+		if !ok {
+			return nil
+		}
+		t := s.tallyOf(c)
+		limit := max(leastLoad, min(c.round.shortestLoad(4), soon), c.round.shortestLoad(2), t.exposure)
+		if len(c.round.steps) == 0 && c.flags["nemesis"] != "none" {
+			limit = max(limit, run.elapsed+leastLoad/2)
+		}
+		try, err := s.try(ctx, c, limit)
+		if try.Hit != "" && t.hits == 1 {
+			pool = slices.Concat(s.around(c), pool)
+		}
+		if err := errors.Join(err, s.chooseBest(pool)); err != nil {
+			return err
+		}
+		if t.hits >= s.Need && t.meanTime() <= soon {
+			return s.adopt(c)
+		}
+	}
+	return nil
+}
+
+// around returns the candidates that a first hit suggests, the most promising first.
+func (s *shrinking) around(c candidate) []candidate {
+	if len(c.round.steps) > 0 {
+		return c.variants()
+	}
+	return append(s.windowsOfHit(c), c.denser())
+}
+
+// windowsOfHit returns the first windows of the last hit of a candidate that have fewer steps than it has.
+func (s *shrinking) windowsOfHit(c candidate) (all []candidate) {
+	const most = 3
+	for _, w := range s.tallyOf(c).run.round.windows() {
+		fewer := len(w.steps) < len(c.round.steps) || len(c.round.steps) == 0
+		if fewer && len(all) < most {
+			all = append(all, c.withRound(w))
+		}
+	}
+	return all
+}
+
+// mostPromising returns the candidate with the highest estimated rate that has tries left. The estimate begins at one
+// hit in ten seconds, and at less for the later ones.
+func (s *shrinking) mostPromising(pool []candidate) (best candidate, ok bool) {
+	const prior, halving = 10 * time.Second, 8
+	highest := 0.0
+	for i, c := range pool {
+		t := s.tallyOf(c)
+		rate := (float64(t.hits) + halving/float64(halving+i)) / (t.exposure + prior).Seconds()
+		if t.tries < s.Tries && rate > highest {
+			best = c
+			highest = rate
+		}
+	}
+	return best, highest > 0
+}
+
+// chooseBest adopts the candidate that has shown the finding soonest. A single hit may be luck, and counts for less.
+func (s *shrinking) chooseBest(pool []candidate) error {
+	pool = slices.DeleteFunc(slices.Clone(pool), func(c candidate) bool { return s.tallyOf(c).hits == 0 })
+	if len(pool) == 0 {
+		return nil
+	}
+	estimate := func(c candidate) time.Duration {
+		t := s.tallyOf(c)
+		return (t.exposure + soon) / time.Duration(t.hits)
+	}
+	return s.adopt(slices.MinFunc(pool, func(a, b candidate) int { return cmp.Compare(estimate(a), estimate(b)) }))
+}
+
+func (s *shrinking) adopt(c candidate) error {
+	unchanged := s.found && s.best.key() == c.key()
+	s.best = c
+	s.found = true
+	if unchanged || s.Improved == nil {
+		return nil
+	}
+	return s.Improved(s.result())
+}
+
+// reductions returns the candidates that are smaller than the best one, those that matter most to a reader first.
+func (s *shrinking) reductions() (all []reduction) {
+	c := s.best
+	if len(c.round.steps) > fewSteps || len(c.round.steps) == 0 && c.flags["nemesis"] != "none" {
+		for i, w := range s.windowsOfHit(c) {
+			all = append(all, reduction{candidate: w, id: fmt.Sprint("window ", i, " of ", len(c.round.steps))})
+		}
+	}
+	all = append(all, c.fewerSteps()...)
+	for _, fewer := range eachWithout(strings.Split(c.workloads(), ",")) {
+		name := "the workload " + fewer.removed
+		all = append(all, reduction{s.withWorkloads(c, strings.Join(fewer.rest, ",")), name, name})
+	}
+	return slices.Concat(all, c.fewerNodes(), c.fewerSettings())
+}
+
+// fewSteps can be removed one by one.
+const fewSteps = 5
+
+// reduce removes parts while the rate holds. Each part gets one miss, and further ones only after all the others.
+func (s *shrinking) reduce(ctx context.Context) error {
+	for misses := 1; misses <= s.Tries-s.Need+1; {
+		all := s.reductions()
+		i := slices.IndexFunc(all, func(r reduction) bool {
+			t := cmp.Or(s.without[r.id], &tally{})
+			return t.tries-t.hits < misses
+		})
+		if i < 0 {
+			misses++
+			continue
+		}
+		if err := s.tryWithout(ctx, all[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tryWithout tries a reduction until it misses, or becomes the best candidate.
+func (s *shrinking) tryWithout(ctx context.Context, r reduction) error {
+	meanTime := s.tallyOf(s.best).meanTime()
+	limit := max(leastLoad, 3*meanTime, r.round.shortestLoad(2))
+	if s.without[r.id] == nil {
+		s.without[r.id] = &tally{}
+	}
+	record := s.without[r.id]
+
+	for t := s.tallyOf(r.candidate); t.hits < s.Need || t.meanTime() > max(soon, meanTime); {
+		try, err := s.try(ctx, r.candidate, limit)
+		if err != nil {
+			return err
+		}
+		record.tries++
+		if try.Judged {
+			record.judged++
+		}
+		if try.Hit == "" || t.tries > s.Tries { // a late hit counts as a miss in the end
+			return nil
+		}
+		record.hits++
+	}
+	delete(s.without, r.id)
+	return errors.Join(s.adopt(r.candidate), s.releaseAllBut(s.tallyOf(s.best).hit))
+}
+
+// finalLoad returns the time limit of the result. If a hit ends the load, a long one costs only the tries that miss.
+func (s *shrinking) finalLoad() time.Duration {
+	t := s.tallyOf(s.best)
+	load := 3 * t.meanTime()
+	if t.hit.cut {
+		load = 10 * t.meanTime()
+	}
+	return max(min(max(load, leastLoad), mostLoad), t.hit.load.Truncate(time.Second))
+}
+
+// timeToMeasure estimates the time for the fresh tries, if one of them misses.
+func (s *shrinking) timeToMeasure() time.Duration {
+	t := s.tallyOf(s.best)
+	load := s.finalLoad()
+	if t.hit.cut {
+		load = 2 * t.meanTime()
+	}
+	return freshTries*(t.hit.took-t.hit.load+load) + s.finalLoad()
+}
+
+// result returns the best candidate, without a rate.
+func (s *shrinking) result() Result {
+	t := s.tallyOf(s.best)
+	r := Result{Reproducer: s.best.reproducer(s.base, s.finalLoad()), Hit: t.hit, Made: s.made, round: s.best.round}
+	r.About = foreign.Clip(cmp.Or(t.run.about, r.About), maxAbout)
+	r.Needs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Needs, t.hit.needs))))
+	for _, smaller := range s.reductions() {
+		switch record := s.without[smaller.id]; {
+		case smaller.part == "":
+		case record == nil:
+			r.Untried = append(r.Untried, smaller.part)
+		case record.judged > record.hits:
+			without := Rate{Hits: record.hits, Tries: record.judged}
+			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, without))
+		}
+	}
+	return r
+}
+
+func (s *shrinking) measure(ctx context.Context, r *Result) error {
+	rate, hit, err := s.Measure(ctx, []Reproducer{r.Reproducer})
+	r.Made += rate.Tries
+	if hit.Hit != "" {
+		r.Hit = hit
+	}
+	if rate.Tries > 1 || rate.Hits > 0 { // one try that was cut short has measured nothing
+		r.Rate = rate
+	}
+	return err
+}
+
+// releaseAllBut discards the hits of all candidates, except for one.
+func (s *shrinking) releaseAllBut(kept Try) (err error) {
+	for key, t := range s.tallies {
+		if t.hit.Dir != kept.Dir {
+			err = errors.Join(err, s.release(t.hit))
+			delete(s.tallies, key)
+		}
+	}
+	return err
+}

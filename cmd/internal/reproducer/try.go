@@ -1,0 +1,251 @@
+package reproducer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// A Runner makes runs. Its errors end all further tries; the failure of one run is in its [child.Ended].
+type Runner interface {
+	// Begin returns a new directory for the run with these arguments.
+	Begin(args []string) (dir string, err error)
+	Run(ctx context.Context, dir string, args []string) (child.Ended, error)
+	// Discard removes a run that the tester has no use for.
+	Discard(dir string) error
+}
+
+// A Tester makes and judges tries.
+type Tester struct {
+	Runner
+	// Pin are further arguments, which select the snapshot of a working tree.
+	Pin []string
+	// Check, if set, validates the arguments of a run, and returns [Reproducer].Needs.
+	Check func(args []string) (needs []string, err error)
+	// Exact counts only the very signature of a finding, and not all of [SameBug].
+	Exact bool
+	// Say, if set, receives a line for each try.
+	Say func(format string, args ...any)
+	// Others has the first run of each other finding, by its signature. Those runs are not discarded.
+	Others map[string]string
+}
+
+// A Try is the result of one run of a reproducer.
+type Try struct {
+	Dir string
+	// Hit is the signature with which it has shown the bug, if it has. Otherwise Blind says why it could have missed
+	// the bug, unless it is evidence that the server does not have it.
+	Hit, Blind string
+	// Judged says that the run has reached a verdict, and Refused that none with these arguments can.
+	Judged, Refused bool
+
+	// load and took are the durations of the load and of the whole run. cut says that a violation ended the load.
+	load, took time.Duration
+	cut        bool
+	avoided    []string
+	needs      []string
+}
+
+func (t Try) String() string {
+	switch {
+	case t.Hit != "":
+		return "showed " + t.Hit
+	case t.Blind != "":
+		return "inconclusive: " + t.Blind
+	}
+	return "clean"
+}
+
+// SameBug reports whether a violation counts as the finding with a signature. One bug can give several anomalies, so
+// any of the same checker does. But crashes in different places are different bugs.
+func SameBug(finding, signature string) bool {
+	cause := func(signature string) string {
+		checker, rest, _ := strings.Cut(signature, "/")
+		anomaly, _, _ := strings.Cut(rest, "/")
+		if anomaly == checking.Panic || anomaly == "no-restart" {
+			return signature
+		}
+		return checker
+	}
+	return cause(finding) == cause(signature)
+}
+
+// WholeLoad is the argument of [Tester].Pin with which a hit does not end the load, so that all findings can show.
+const WholeLoad = "--fail-fast-on="
+
+// Args returns the arguments of a try of the reproducer in this file.
+func (r Reproducer) Args(path string) []string {
+	checker, _, _ := strings.Cut(r.Finding, "/")
+	return r.RunFlags(path).with("fail-fast-on", checker).Args()
+}
+
+// Try makes one try. Unless that is a hit or has another finding, its run is discarded. A try that ctx has cut short is
+// returned with the context's error.
+func (t *Tester) Try(ctx context.Context, r Reproducer) (try Try, err error) {
+	if err := ctx.Err(); err != nil {
+		return try, err
+	}
+	var dir string
+	var needs []string
+	var refusal error
+	err = r.WithDraft(func(args []string) (err error) {
+		if t.Check != nil {
+			needs, refusal = t.Check(slices.Concat(args, t.Pin))
+		}
+		if refusal == nil {
+			dir, err = t.Begin(slices.Concat(args, t.Pin))
+		}
+		return err
+	})
+	if refusal != nil {
+		return Try{Blind: refusal.Error(), Refused: true}, err
+	}
+	if err != nil {
+		return try, err
+	}
+
+	try, err = t.run(ctx, r, dir)
+	try.needs = needs
+	return try, cmp.Or(err, ctx.Err())
+}
+
+// run makes a try in a directory. That gets the reproducer, so that the run's own command and a memory can repeat it.
+func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error) {
+	path := filepath.Join(dir, File)
+	unmeasured := r
+	unmeasured.Rate = Rate{}
+	if err := unmeasured.Write(path); err != nil {
+		return Try{}, err
+	}
+	began := time.Now()
+	end, err := t.Run(ctx, dir, slices.Concat(r.Args(path), t.Pin))
+	if err != nil {
+		return Try{}, err
+	}
+
+	try := t.Judge(r, end)
+	try.Dir = filepath.Join(filepath.Dir(dir), cmp.Or(end.Dir, filepath.Base(dir)))
+	try.took = time.Since(began)
+	switch other := t.noteOthers(r, try.Dir, end.Summary); {
+	case try.Hit != "":
+		return try, nil
+	case other == "":
+		return try, t.Discard(dir)
+	default:
+		return try, Reproducer{Finding: other, Schedule: r.Schedule, secrets: r.secrets}.With(r.Settings()).Write(path)
+	}
+}
+
+// Judge decides what a run says about the finding of a reproducer.
+func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
+	s := end.Summary
+	verdict, agrees := end.Says()
+	if s != nil && s.Had != nil {
+		try.load = s.Had.Load
+		try.cut = s.Had.FailedFast
+		try.avoided = slices.Sorted(maps.Keys(s.Had.Avoided))
+	}
+	if verdict == checking.Invalid { // a violation counts however the run ended
+		try.Hit = t.hitIn(*s, r.Finding)
+	}
+	try.Judged = try.Hit != "" || agrees && end.Trouble == ""
+	try.Refused = end.Code == child.Usage
+
+	switch {
+	case try.Hit != "":
+	case end.Trouble != "":
+		try.Blind = "the run ended early: " + end.Trouble
+	case !agrees:
+		_, message, _ := strings.Cut("\n"+end.Stderr, "\nsunder: ")
+		try.Blind = fmt.Sprintf("exit code %d: %s", end.Code, strings.TrimSpace(cmp.Or(message, end.Stderr)))
+	default:
+		try.Blind = r.couldMiss(*s)
+	}
+	return try
+}
+
+// hitIn returns the signature with which an invalid run shows a finding, or "".
+func (t Tester) hitIn(s reports.Summary, finding string) (hit string) {
+	signatures := s.Signatures
+	if len(signatures) == 0 { // a checker without signatures stands for its own
+		signatures = s.Violated
+	}
+	for _, signature := range signatures {
+		if signature == finding || slices.Contains(s.Formerly[signature], finding) {
+			return signature
+		}
+		if hit == "" && (finding == "" || !t.Exact && SameBug(finding, signature)) {
+			hit = signature
+		}
+	}
+	return hit
+}
+
+// couldMiss returns why a run without the finding is no evidence of a fix, or "".
+func (r Reproducer) couldMiss(s reports.Summary) string {
+	if s.Shows(r.Finding) {
+		return fmt.Sprintf("the run showed %s, but tolerated it as a known or accepted bug", r.Finding)
+	}
+	gap := s.CouldMiss(r.Finding, r.Conditions())
+	if gap == nil && r.Schedule == nil {
+		gap = s.CouldMiss("", nil) // any random fault may matter
+	}
+	switch {
+	case gap == nil:
+		return ""
+	case s.Verdict == checking.Unknown && !s.Missed:
+		return s.Why // it says more, such as which step did not act
+	}
+	return gap.Why
+}
+
+// Conditions returns what a try must have, besides that its steps act, to be as likely a hit as the measured ones.
+func (r Reproducer) Conditions() *reports.Conditions {
+	c := &reports.Conditions{Avoided: map[string][]string{}}
+	for _, bug := range r.Rate.Avoided {
+		c.Avoided[bug] = []string{}
+	}
+	if slices.Contains(r.Needs, string(checking.RaceDetector)) {
+		c.Instruments = []checking.Instrument{checking.RaceDetector}
+	}
+	return c
+}
+
+// noteOthers returns another finding that a run is the first to have, or "".
+func (t *Tester) noteOthers(r Reproducer, dir string, s *reports.Summary) (first string) {
+	for _, signature := range cmp.Or(s, &reports.Summary{}).Signatures {
+		isOwn := r.Finding == "" || SameBug(r.Finding, signature) || slices.Contains(s.Formerly[signature], r.Finding)
+		if isOwn || t.Others[signature] != "" {
+			continue
+		}
+		if t.Others == nil {
+			t.Others = map[string]string{}
+		}
+		t.Others[signature] = dir
+		first = cmp.Or(first, signature)
+	}
+	return first
+}
+
+// release discards a hit, unless it also has another finding.
+func (t *Tester) release(hit Try) error {
+	if hit.Dir == "" || slices.Contains(slices.Collect(maps.Values(t.Others)), hit.Dir) {
+		return nil
+	}
+	return t.Discard(hit.Dir)
+}
+
+func (t *Tester) say(format string, args ...any) {
+	if t.Say != nil {
+		t.Say(format, args...)
+	}
+}

@@ -1,0 +1,133 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+const (
+	// Shrinking gets at most one part in shrinkShare of the budget. One finding gets the time of leastRuns to mostRuns
+	// runs, whose tries are shorter.
+	shrinkShare         = 3
+	leastRuns, mostRuns = 3, 10
+)
+
+// A pending finding waits to be shrunk. dir is the run that first showed it.
+type pending struct{ signature, dir string }
+
+// serverOf names the server that a reproducer is valid for.
+func serverOf(test history.Test) string { return strings.TrimSpace(test.Target + " " + test.Bug) }
+
+// queue plans to shrink a run's first new finding, unless that has a reproducer, or a later release has a fix, so that
+// there is nothing to report.
+func (s *state) queue(run Run, h *history.History) {
+	all := run.End.Signatures()
+	i := slices.IndexFunc(all, func(signature string) bool { return !s.seen[signature] })
+	test, ok := h.Test()
+	if i < 0 || !ok || s.FailFast {
+		return
+	}
+	remembered := slices.ContainsFunc(s.dir.Result().Tracked, func(t record.Tracked) bool {
+		return t.Signature == all[i] && t.Example.Measured
+	})
+	hasReproducer := remembered || works(s.earlier[all[i]].Replay, serverOf(test))
+	if !hasReproducer && !hasFix(all[i], run.End.Violations, test.KnownBugs) {
+		s.pending = append(s.pending, pending{all[i], run.Dir})
+	}
+}
+
+// shrinkPending shrinks the findings that are due. Until the last runs, that keeps to its share of the time so far.
+// Otherwise one early finding would delay the first runs, which find the most.
+func (s *state) shrinkPending(ctx context.Context, last bool) error {
+	for len(s.pending) > 0 && ctx.Err() == nil {
+		left := s.Budget - s.elapsed()
+		allowed := min(max(mostRuns*s.usualRun(), s.Shrinker.Budget), s.Budget/shrinkShare-s.shrinking, left)
+		early := s.running < (shrinkShare-1)*(s.shrinking+allowed) && allowed+s.usualRun() <= left
+		if allowed < leastRuns*s.usualRun() || early && !last {
+			return nil
+		}
+		next := s.pending[0]
+		s.pending = s.pending[1:]
+		if s.dir.Job().InBase()[next.signature] {
+			continue
+		}
+		if err := s.shrink(ctx, next, allowed); err != nil && ctx.Err() == nil {
+			return err
+		}
+		if err := errors.Join(s.compare(ctx), s.save()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openRun returns a run of this search, and the reproducer that repeats one of its findings from its seed.
+func (s *state) openRun(dir, signature string) (run *reproducer.Run, seeded reproducer.Reproducer, err error) {
+	if run, err = reproducer.Open(filepath.Join(s.Out, dir), signature); err != nil {
+		return nil, seeded, err
+	}
+	return run, run.Seeded(s.Flags(run.Test.Options)), nil
+}
+
+// shrink makes the reproducer of a finding, and tries it on the base.
+func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) error {
+	run, seeded, err := s.openRun(p.dir, p.signature)
+	if err != nil {
+		s.say("%s is not shrunk: %v", p.signature, err) // the user may have moved the run
+		return nil
+	}
+	s.say("shrinking %s for up to %s", p.signature, allowed.Round(time.Second))
+	began := time.Now()
+	shrinker := s.Shrinker
+	shrinker.Budget = allowed
+	shrinker.Pin = s.Pin
+	tries := record.Tries{Dir: s.dir, Limit: s.Longest + allowed}
+	result, remark, err := tries.Shrink(ctx, shrinker, seeded, run)
+	s.shrinking += time.Since(began)
+	if err != nil || remark.Text == "" {
+		return err
+	}
+
+	s.say("%s: %s", p.signature, remark.Text)
+	replay := &ledger.Replay{At: time.Now(), Command: run.Test.Command, Tries: result.Made, Server: serverOf(run.Test)}
+	s.replays[p.signature] = replay
+	if remark.Hits == 0 {
+		return nil
+	}
+	replay.Command = remark.Command
+	replay.Tries = remark.Tries
+	replay.Reproduced = remark.Hits
+	replay.Files = []string{filepath.Join(result.Hit.Dir, reproducer.File)}
+	if s.Base == nil {
+		return nil
+	}
+	return s.remarkOnBase([]string{p.signature}, s.tryBase(ctx, run, []reproducer.Reproducer{result.Reproducer}))
+}
+
+// hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a
+// bug has more symptoms than its entry lists.
+func hasFix(signature string, ofRun []record.Violation, bugs []history.KnownBug) bool {
+	checker, _, _ := strings.Cut(signature, "/")
+	return slices.ContainsFunc(ofRun, func(other record.Violation) bool {
+		fixed := func(b history.KnownBug) bool { return b.FixedIn != "" && slices.ContainsFunc(other.Names(), b.Causes) }
+		return strings.HasPrefix(other.Signature, checker+"/") && slices.ContainsFunc(bugs, fixed)
+	})
+}
+
+// works reports whether a replay, which may be nil, has reproduced its finding and can still be run for a server.
+func works(r *ledger.Replay, server string) bool {
+	return r != nil && r.Reproduced > 0 && r.Server == server && !slices.ContainsFunc(r.Files, func(path string) bool {
+		_, err := os.Stat(path)
+		return err != nil
+	})
+}

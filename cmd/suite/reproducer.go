@@ -1,0 +1,32 @@
+package suite
+
+import (
+	"cmp"
+	"maps"
+
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+)
+
+// addReproducer fills in the fields that an entry leaves to its reproducer, and returns its flags with the entry's own.
+func (e *entry) addReproducer(own map[string]string) (map[string]string, error) {
+	r, err := reproducer.Read(e.Reproducer)
+	if err != nil {
+		return nil, err
+	}
+	if e.Target != nil {
+		r = r.On(nil)
+	}
+
+	e.Name = cmp.Or(e.Name, e.Reproducer)
+	flags := r.RunFlags(e.Reproducer)
+	for name, field := range map[string]*many{
+		"target": &e.Target, "fleet": &e.Fleet, "workload": &e.Workload, "nemesis": &e.Nemesis, "seed": &e.Seed,
+	} {
+		if *field == nil && flags[name] != "" {
+			*field = many{flags[name]}
+		}
+		delete(flags, name)
+	}
+	maps.Copy(flags, own)
+	return flags, nil
+}
