@@ -168,7 +168,8 @@ func (d *Document) decodeMap(n ast.Node, v reflect.Value) error {
 func (d *Document) decodeStruct(n ast.Node, v reflect.Value) error {
 	return d.eachPair(n, map[string]bool{}, func(key string, pair *ast.MappingValueNode) error {
 		for field, value := range v.Fields() {
-			if name, ok := field.Tag.Lookup("yaml"); ok && name == key {
+			tag, ok := field.Tag.Lookup("yaml")
+			if name, _, _ := strings.Cut(tag, ","); ok && name == key { // the options are for encoding
 				return d.decode(pair.Value, value)
 			}
 		}

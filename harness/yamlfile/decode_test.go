@@ -13,7 +13,7 @@ import (
 
 type sample struct {
 	Text   string            `yaml:"text"`
-	Words  []string          `yaml:"words"`
+	Words  []string          `yaml:"words,omitempty,flow"`
 	Names  map[string]string `yaml:"names"`
 	Port   uint16            `yaml:"port"`
 	On     *bool             `yaml:"on"`
