@@ -5,11 +5,13 @@
 package bugreport
 
 import (
+	"bufio"
 	"embed"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
@@ -48,28 +51,20 @@ type Report struct {
 //go:embed *.tmpl
 var templates embed.FS
 
-var layout = template.Must(template.New("issue.md.tmpl").Funcs(template.FuncMap{
-	"code": code, "fence": fence, "wrap": wrap, "join": strings.Join, "count": prose.Count,
+var layout = template.Must(template.New("").Funcs(template.FuncMap{
+	"code": code, "fence": fence, "wrap": wrap, "mask": mask,
+	"join": strings.Join, "count": prose.Count, "seconds": prose.Seconds, "has": slices.Contains[[]int],
 }).ParseFS(templates, "issue.md.tmpl"))
 
 // issue is the data of the layout.
 type issue struct {
 	Report
-	Test                 history.Test
-	Story                *story.Story
-	HadFaults            bool
-	Round, Events, Crash []string
-	Logs                 []string
-	// Confidential says that the servers got a secret from the user's configuration. The history does not have its
-	// value, so it cannot be masked where a server repeats it, and the report must quote no log.
-	Confidential bool
-}
-
-// Lines returns the lines of a part of the layout, without secrets.
-func (i issue) Lines(part string) ([]string, error) {
-	var b strings.Builder
-	err := layout.ExecuteTemplate(&b, part, i)
-	return strings.Split(mask(strings.TrimSpace(b.String())), "\n"), err
+	*history.Notes
+	Test    history.Test
+	Finding checking.Finding
+	Story   *story.Story
+	Events  []history.Event
+	Logs    []string
 }
 
 // Write writes the report. It returns an error if the run cannot be read, or has no finding with the signature.
@@ -80,112 +75,146 @@ func (r Report) Write(w io.Writer) error {
 	}
 	result, err := r.result(h)
 	if err != nil {
-		return err
+		return fmt.Errorf("read %s of %s: %w", reports.ResultsFile, r.Dir, err)
 	}
-	finding := result.Findings[0]
-	notes := h.Notes()
 
-	data := issue{
-		Report:    r,
-		Story:     story.Of(h, []checking.Result{result}),
-		HadFaults: len(notes.Faults) > 0,
-		Events:    events(h, finding),
-		Crash:     crash(notes, finding),
-	}
+	data := issue{Report: r, Notes: h.Notes(), Finding: result.Findings[0], Story: story.Of(h, []checking.Result{result})}
 	data.Test, _ = h.Test() // an imported history has no description
-	data.Confidential = slices.ContainsFunc(data.Test.Settings, func(s history.Setting) bool {
-		return s.Source == history.FromFile && s.Value == ""
-	})
-	data.Logs = page.StoryLogs(r.Dir, h, data.Story, finding.Nodes)
-	sources := failpointSources(notes.Faults)
-	for i, s := range r.Steps {
-		line := describe(data.Test.Target, s, sources)
-		data.Round = append(data.Round, fmt.Sprintf("%d. At %v: %s.", i+1, time.Duration(s.At), line))
-	}
-
-	if err := layout.Execute(w, data); err != nil {
-		return fmt.Errorf("write %s: %w", File, err)
-	}
-	return nil
+	data.Events = events(h, data.Finding)
+	data.Logs = page.StoryLogs(r.Dir, h, data.Story, data.Finding.Nodes)
+	return layout.ExecuteTemplate(w, "issue.md.tmpl", data)
 }
 
 // result returns an invalid result that has only the first finding with the signature, even if the run tolerated it.
 func (r Report) result(h *history.History) (checking.Result, error) {
-	path := filepath.Join(r.Dir, reports.ResultsFile)
-	text, err := os.ReadFile(path)
+	text, err := os.ReadFile(filepath.Join(r.Dir, reports.ResultsFile))
 	if err != nil {
-		return checking.Result{}, fmt.Errorf("read the run of the finding: %w", err)
+		return checking.Result{}, err
 	}
 	file, err := checking.Decode[struct{ Results []checking.Result }](text)
 	if err != nil {
-		return checking.Result{}, fmt.Errorf("%s: %w", path, err)
+		return checking.Result{}, err
 	}
 	for _, result := range file.Results {
 		result.Verdict = checking.Invalid
-		result.Findings = slices.DeleteFunc(slices.Concat(result.Findings, result.Tolerated), func(f checking.Finding) bool {
-			return !f.HasSignature(r.Signature)
-		})
-		if len(result.Findings) > 0 {
-			result.Findings = result.Violations(h)[:1]
-			return result, nil
-		}
-	}
-	return checking.Result{}, fmt.Errorf("%s has no finding with the signature %q", path, r.Signature)
-}
-
-// events returns the calls and observations of a proof as the history has them. The culprit comes first, so that it
-// is the last to be left out.
-func events(h *history.History, f checking.Finding) []string {
-	var culprits, others []string
-	shown := map[int]bool{}
-	for _, evidence := range f.Proof {
-		e := h.Event(evidence.Index)
-		quotesLog := e.F == history.FAlarm || e.F == history.FExit
-		if shown[e.Index] || e.Process < 0 && quotesLog {
-			continue
-		}
-		lines := []string{eventLine("observed", e)}
-		if e.Process >= 0 {
-			op := h.Op(h.Invocation(e.Index))
-			shown[op.Call.Index] = true
-			shown[op.Return.Index] = true
-			lines = []string{eventLine("request ", op.Call), "response none"}
-			if op.Return.Index != op.Call.Index {
-				lines[1] = eventLine("response", h.Event(op.Return.Index)) // with the time even of a timeout
+		result.Findings = append(result.Findings, result.Tolerated...)
+		for _, f := range result.Violations(h) {
+			if f.HasSignature(r.Signature) {
+				result.Findings = []checking.Finding{f}
+				return result, nil
 			}
 		}
-		if evidence.Culprit {
-			culprits = append(append(culprits, lines...), "")
-		} else {
-			others = append(others, lines...)
-		}
 	}
-	return append(culprits, others...)
+	return checking.Result{}, fmt.Errorf("no finding has the signature %q", r.Signature)
 }
 
-func eventLine(label string, e history.Event) string {
-	e.Err = mask(e.Err)
-	return fmt.Sprintf("%s %.6fs %s", label, e.At.Seconds(), strings.TrimSpace(string(e.Line())))
-}
-
-// crash returns the alarms of a proof with their stacks, and the last output of the nodes that exited.
-func crash(notes *history.Notes, f checking.Finding) (lines []string) {
-	proof := f.Events()
-	var crashed []string
-	for _, a := range notes.Alarms {
-		if slices.Contains(proof, a.Index) {
-			stack := notes.Backtraces[a.Index]
-			lines = append(lines, a.Node+" logged: "+a.What.Line, stack.Detail)
-			lines = append(lines, stack.Frames...)
-			crashed = append(crashed, a.Node)
+// events returns the events of a proof, with both events of each call. The culprit comes first, so that it is the last
+// to be cut. Alarms and exits are left to the section on the crash.
+func events(h *history.History, f checking.Finding) (all []history.Event) {
+	others := slices.DeleteFunc(slices.Clone(f.Proof), func(e checking.Evidence) bool { return e.Culprit })
+	culprits := slices.DeleteFunc(slices.Clone(f.Proof), func(e checking.Evidence) bool { return !e.Culprit })
+	shown := map[int]bool{}
+	for _, evidence := range append(culprits, others...) {
+		indices := []int{evidence.Index}
+		if h.Event(evidence.Index).Process >= 0 {
+			op := h.Op(h.Invocation(evidence.Index))
+			indices = []int{op.Call.Index, op.Return.Index} // they are equal if the call never returned
+		}
+		for _, i := range indices {
+			e := h.Event(i)
+			quotesLog := e.Kind == history.Note && (e.F == history.FAlarm || e.F == history.FExit)
+			if !shown[i] && !quotesLog {
+				e.Err = mask(e.Err)
+				all = append(all, e)
+			}
+			shown[i] = true
 		}
 	}
-	for _, e := range notes.Exits {
-		followsAlarm := slices.Contains(crashed, e.Node) && e.At >= f.From
-		if followsAlarm || slices.Contains(proof, e.Index) {
-			lines = append(lines, "", "The last output of "+e.Node+", which exited at "+prose.Seconds(e.At)+":")
-			return append(lines, e.What.Log...)
+	return all
+}
+
+// Part returns the text of a part of the layout, for a fence.
+func (i issue) Part(name string) (string, error) {
+	var b strings.Builder
+	err := layout.ExecuteTemplate(&b, name, i)
+	return strings.TrimSpace(b.String()), err
+}
+
+// Describe is [Step] with its time, and the files and lines of the failpoints that the run has recorded.
+func (i issue) Describe(s fault.Scheduled) string {
+	return fmt.Sprintf("At %v: %s.", time.Duration(s.At).Round(time.Millisecond), describe(i.Test.Target, s, i.Faults))
+}
+
+// maxStack limits the lines that are quoted from the start of a crash.
+const maxStack = 50
+
+// Stack returns a node's log from an alarm on, because the history has no files and lines of a stack. It returns
+// nothing if the log is gone, or lacks the alarm.
+func (i issue) Stack(a history.Said[history.Alarm]) (lines []string) {
+	log, err := os.OpenInRoot(filepath.Join(i.Dir, history.LogDir), a.Node+".log")
+	if err != nil {
+		return nil
+	}
+	defer log.Close()
+	for s := bufio.NewScanner(log); len(lines) < maxStack && s.Scan(); {
+		if lines != nil || strings.Contains(s.Text(), a.What.Line) {
+			lines = append(lines, s.Text())
 		}
 	}
 	return lines
+}
+
+// maxSpan limits the characters of a code span.
+const maxSpan = 400
+
+// maxLine limits the characters of a line in a fence.
+const maxLine = 5000
+
+// code returns text as a code span.
+func code(text string) string {
+	return "`" + strings.ReplaceAll(foreign.Printable(text, maxSpan), "`", "'") + "`"
+}
+
+// fence returns text in a code fence of about limit bytes at most. It says how many lines did not fit, and where a
+// line has lost its middle.
+func fence(limit int, text string) string {
+	var b strings.Builder
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	for i, line := range lines {
+		if runes := []rune(line); len(runes) > maxLine {
+			head, tail := string(runes[:maxLine/2]), string(runes[len(runes)-maxLine/2:])
+			line = fmt.Sprintf("%s [%d characters cut] %s", head, len(runes)-maxLine, tail)
+		}
+		line = foreign.Printable(line, 2*maxLine)
+		// A longer fence would not do, because GitHub counts only 255 backticks. An indented line cannot close one.
+		if strings.HasPrefix(strings.TrimLeft(line, " "), "`") {
+			line = "    " + line
+		}
+		if b.Len()+len(line) > limit {
+			fmt.Fprintf(&b, "[%s cut]\n", prose.Count(len(lines)-i, "more line"))
+			break
+		}
+		b.WriteString(line + "\n")
+	}
+	return "```text\n" + b.String() + "```"
+}
+
+// row matches the rest of a line if it fits the width of an issue, and otherwise as many words as do.
+var row = regexp.MustCompile(`(?m)(.{1,96})$|(.{1,96}) `)
+
+// wrap breaks long sentences, because GitHub does not do that in a fence.
+func wrap(text string) string {
+	return strings.ReplaceAll(row.ReplaceAllString(text, "$1$2\n   "), "\n   \n", "\n")
+}
+
+// secretValue matches a value after a name that suggests a secret, but not the line in token.go:12.
+var secretValue = regexp.MustCompile(`(?i)((?:secret|passw|private.key|api.?key|token|encrypt\b|authorization|cookie)` +
+	`(?:[\w.-]*(?:=|\\?":|: )|[\w-]*:) *)(?:\\?"(?:[^"\\\n]|\\.)*"?|(?:bearer |basic )?[^\s,"]+)`)
+
+// userInfo matches the credentials in a URL.
+var userInfo = regexp.MustCompile(`://[^/\s@]+@`)
+
+// mask hides what looks like a secret in the text of a server or a user.
+func mask(text string) string {
+	return userInfo.ReplaceAllString(secretValue.ReplaceAllString(text, "${1}[secret]"), "://[secret]@")
 }
