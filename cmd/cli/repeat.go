@@ -125,6 +125,9 @@ func (f *repeatFlags) open(cmd *cobra.Command, path string) (ways []reproducer.R
 		ways = []reproducer.Reproducer{r}
 	}
 
+	if ways[0].Flags["attach"] != "" {
+		return nil, cmdline.Usage(cmd, errAttached)
+	}
 	for i := range ways {
 		ways[i].Fleet = cmp.Or(f.fleet, ways[i].Fleet)
 	}

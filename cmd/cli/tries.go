@@ -47,8 +47,6 @@ func (a app) openRun(cmd *cobra.Command, dir, finding string) (_ *reproducer.Run
 	case strings.Contains(test.Nemesis, spec.ManualNemesis):
 		err = fmt.Errorf("%[1]s had manual faults, which %[2]s cannot repeat: replay them with "+
 			"'sunder run --schedule %[1]s', and %[2]s that run", dir, cmd.Name())
-	case test.Options["attach"] != "":
-		err = errAttached
 	}
 	if err != nil {
 		return nil, r, cmdline.Usage(cmd, err)
@@ -110,9 +108,6 @@ func (a app) checkTry(args []string) (needs []string, err error) {
 		return nil, err
 	}
 	_ = targetset.Close(p.Test.Target) // idle connections
-	if p.Mode != nil {
-		return nil, errAttached
-	}
 
 	var all []capability.Name
 	for _, d := range p.Test.Demands() {

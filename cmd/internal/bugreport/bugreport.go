@@ -142,7 +142,7 @@ func (i issue) Part(name string) (string, error) {
 
 // Describe is [Step] with its time, and the files and lines of the failpoints that the run has recorded.
 func (i issue) Describe(s fault.Scheduled) string {
-	return fmt.Sprintf("At %v: %s.", time.Duration(s.At).Round(time.Millisecond), describe(i.Test.Target, s, i.Faults))
+	return fmt.Sprintf("%s: %s.", start(s), describe(i.Test.Target, s, i.Faults))
 }
 
 // maxStack limits the lines that are quoted from the start of a crash.

@@ -3,6 +3,7 @@ package bugreport
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"text/template"
@@ -32,6 +33,20 @@ func describe(target string, s fault.Scheduled, recorded []history.Fault) string
 		}
 	}
 	return foreign.Printable(mask(b.String()), maxLine)
+}
+
+// start says when a step begins.
+func start(s fault.Scheduled) string {
+	at := time.Duration(s.At).Round(time.Millisecond)
+	switch {
+	case s.When != nil && s.When.Event == fault.LeaderElected:
+		return fmt.Sprintf("%v after the next election", s.When.After)
+	case s.When != nil:
+		return fmt.Sprintf("%v after the next event %s", s.When.After, fault.Trigger{Event: s.When.Event, What: s.When.What})
+	case s.Relative:
+		return fmt.Sprintf("%v after the start of the previous step", at)
+	}
+	return fmt.Sprintf("At %v", at)
 }
 
 // action is the data of a phrase.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -51,11 +52,18 @@ func TestStep(t *testing.T) {
 	} {
 		require.Equal(t, c.want, Step(c.target, step(t, c.action)))
 	}
+}
 
-	s := step(t, `"deed":"unplug","nodes":["n1"]`)
-	s.Leader = ""
-	s.When = &fault.Trigger{Event: fault.LeaderElected}
-	require.Equal(t, "wait for the event leader-elected, then disconnect n1 from the network for 1.5s", Step("raft", s))
+func TestStart(t *testing.T) {
+	const at = fault.Duration(time.Second)
+	for want, s := range map[string]fault.Scheduled{
+		"At 1s": {At: at},
+		"1s after the start of the previous step": {At: at, Relative: true},
+		"3ms after the next election":             {When: &fault.Trigger{Event: fault.LeaderElected, After: 3 * time.Millisecond}},
+		"0s after the next event logged:vote":     {When: &fault.Trigger{Event: fault.Logged, What: "vote"}},
+	} {
+		require.Equal(t, want, start(s))
+	}
 }
 
 // Step ignores errors of its templates, so each built-in phrase runs here.

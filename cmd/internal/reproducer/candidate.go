@@ -210,7 +210,7 @@ func (r round) within(size int) round {
 // essential are the flags that say what is tested and what counts as a violation. Without one, the same symptom might
 // have another cause.
 var essential = slices.Concat(ServerFlags, LoadFlags, faultFlags, []string{
-	"accept", "consistency-model", "fleet", "hosts", "known-bugs", "launch-timeout", "min-rate", "recover-timeout",
+	"accept", "attach", "consistency-model", "fleet", "hosts", "known-bugs", "launch-timeout", "min-rate", "recover-timeout",
 	"threshold",
 })
 

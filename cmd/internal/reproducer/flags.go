@@ -28,7 +28,7 @@ var notStored = []string{"dry-run", "expect", "fail-fast", "fail-fast-on", "form
 
 // pathFlags may name files, and pairFlags have lists of name=value.
 var (
-	pathFlags = []string{"accept", "hosts", "ledger", "program", "schedule", "server-config", "source", "target"}
+	pathFlags = []string{"accept", "attach", "hosts", "ledger", "program", "schedule", "server-config", "source", "target"}
 	pairFlags = []string{"limits", "target-flag"}
 )
 

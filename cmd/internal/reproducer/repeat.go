@@ -35,11 +35,14 @@ func (r Rate) Luck(clean int) float64 {
 	return p
 }
 
-// Needed returns how many clean tries rule out the finding. A single hit in 8 tries needs 152, and four need 8.
-func (r Rate) Needed() int {
+// rulesOut reports whether some clean tries show that the finding is gone.
+func (r Rate) rulesOut(clean int) bool {
 	const rounding = 1e-9
-	return max(LeastClean, sort.Search(mostClean, func(clean int) bool { return r.Luck(clean) <= mostLuck+rounding }))
+	return clean >= LeastClean && r.Luck(clean) <= mostLuck+rounding
 }
+
+// Needed returns how many clean tries rule out the finding. A single hit in 8 tries needs 152, and four need 8.
+func (r Rate) Needed() int { return sort.Search(mostClean, r.rulesOut) }
 
 // A Verdict says whether a server has a bug.
 type Verdict string
@@ -117,7 +120,7 @@ func (a *Answer) conclude(rate Rate, last Try) {
 		a.Why = last.Blind
 	case rate.Hits == 0:
 		a.Why = clean + ", but it is not known how often it shows where the bug is; 'sunder shrink' raises and measures that"
-	case a.Clean < rate.Needed():
+	case !rate.rulesOut(a.Clean):
 		a.Why = fmt.Sprintf("%s, but %d are needed, because it showed in only %s", clean, rate.Needed(), rate)
 	default:
 		a.Verdict = NotReproduced

@@ -226,6 +226,12 @@ func (r round) upTo(last, n int) round {
 	return r.keep(func(i int, s step) bool { return i <= last && (i >= first || s.end() > r.steps[last].At) })
 }
 
+// ofMembers returns the round without the steps that hit other processes than members.
+func (r round) ofMembers() round {
+	isOther := func(name string) bool { return !slices.Contains(r.nodes, name) }
+	return r.keep(func(_ int, s step) bool { return !slices.ContainsFunc(s.Fault.Nodes, isOther) })
+}
+
 func (r round) keep(wanted func(i int, s step) bool) round {
 	var kept []step
 	for i, s := range r.steps {
@@ -268,33 +274,45 @@ func (r round) stretch(factor float64) round {
 	return r.retime(func(gap time.Duration) time.Duration { return time.Duration(factor * float64(gap)) })
 }
 
-// schedule returns the steps with their times in a round, and the period. That is 0 if they cannot be repeated.
+// schedule returns the steps with their times in a round, and the period. That is 0 if they cannot be repeated. From
+// the first event on, each step counts from the one before it, so that they keep their order.
 func (r round) schedule() (steps []fault.Scheduled, every time.Duration) {
-	const leastHold = 5 * time.Millisecond
-	repeatable, slack := true, time.Duration(0)
+	const leastHold, unit = 5 * time.Millisecond, 100 * time.Millisecond
+	waits := false
 	for i, s := range r.steps {
-		f := s.Scheduled
-		f.At = rounded(r.lead + time.Duration(s.At-r.steps[0].At))
-		f.For = rounded(max(time.Duration(s.For), leastHold))
-		f.Lane = ""
-		f.When = nil
+		f := fault.Scheduled{Leader: s.Leader, Fault: s.Fault, For: rounded(max(time.Duration(s.For), leastHold))}
 		if s.Lane == "failover" { // it selects the servers' stock timeouts
 			f.Lane = s.Lane
 		}
-		if s.When != nil && i > 0 && !r.timed { // the cause of the first step's event is not in the round
-			f.When = new(*s.When)
-			f.When.After = time.Duration(rounded(s.When.After))
-			slack = r.lead
+		switch {
+		case s.When != nil && i > 0 && !r.timed: // the cause of the first step's event is not in the round
+			waits = true
+			f.When = &fault.Trigger{Event: s.When.Event, What: s.When.What, After: s.When.After.Round(time.Millisecond)}
+		case waits:
+			f.At = rounded(time.Duration(s.At - r.steps[i-1].At))
+		default:
+			f.At = rounded(r.lead + time.Duration(s.At-r.steps[0].At))
 		}
+		f.Relative = waits
 		steps = append(steps, f)
-		every = max(every, time.Duration(f.At+f.For)+s.overhead)
-		repeatable = repeatable && s.Fault.Family != "upgrade" // each node has its turn once
 	}
-	if !repeatable {
+
+	if slices.ContainsFunc(r.steps, func(s step) bool { return s.Fault.Family == "upgrade" }) { // each node has one turn
 		return steps, 0
 	}
-	const unit = 100 * time.Millisecond
-	return steps, (every + max(r.rest, slack) + unit).Truncate(unit)
+	rest := r.rest
+	if waits { // the events may come later than they did
+		rest = max(rest, r.lead)
+	}
+	return steps, (r.length() + rest + leastHold + unit).Truncate(unit)
+}
+
+// length returns the time until the last step is healed.
+func (r round) length() (length time.Duration) {
+	for _, s := range r.steps {
+		length = max(length, r.lead+time.Duration(s.end()-r.steps[0].At)+s.overhead)
+	}
+	return length
 }
 
 // rounded drops the digits that a person would not read.
@@ -303,10 +321,9 @@ func rounded(d time.Duration) fault.Duration { return fault.Duration(d.Round(tim
 // shortestLoad returns the time limit that a number of rounds need.
 func (r round) shortestLoad(rounds int) time.Duration {
 	const coolDown = 2 * time.Second // no fault begins in it
-	steps, every := r.schedule()
-	if len(steps) == 0 {
+	if len(r.steps) == 0 {
 		return 0
 	}
-	last := steps[len(steps)-1]
-	return cmp.Or(time.Duration(rounds)*every, time.Duration(last.At+last.For)) + coolDown
+	_, every := r.schedule()
+	return cmp.Or(time.Duration(rounds)*every, r.length()) + coolDown
 }

@@ -15,22 +15,12 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-// written returns a round as a file has it. From the first event on, each step counts from the one before it.
+// written returns a round as a file has it.
 func (r round) written(target string) *Schedule {
 	steps, every := r.schedule()
 	s := &Schedule{Every: fault.Duration(every)}
 	onlyRoles := !slices.ContainsFunc(steps, func(f fault.Scheduled) bool { return r.role(f) == "" })
-
-	relative := false
-	for i, f := range steps {
-		comment := bugreport.Step(target, f)
-		relative = relative || f.When != nil
-		if f.Relative = relative; f.When != nil {
-			f.At = 0
-		} else if relative {
-			f.At -= steps[i-1].At
-		}
-
+	for _, f := range steps {
 		whom := strings.Join(f.Fault.Nodes, ",")
 		if onlyRoles {
 			whom = r.role(f)
@@ -39,8 +29,8 @@ func (r round) written(target string) *Schedule {
 			s.Faults = append(s.Faults, Step{sentence: sentence})
 			continue
 		}
-		f.Fault = &fault.Fault{Family: f.Fault.Family, Shape: f.Fault.Shape, Nodes: f.Fault.Nodes, Deeds: f.Fault.Deeds}
-		s.Faults = append(s.Faults, Step{object: encode(f), comment: comment})
+		f.Fault = &fault.Fault{Family: f.Fault.Family, Shape: f.Fault.Shape, Deeds: f.Fault.Deeds}
+		s.Faults = append(s.Faults, Step{object: encode(f), comment: bugreport.Step(target, f)})
 	}
 	return s
 }

@@ -153,9 +153,20 @@ func (s *shrinking) tallyOf(c candidate) *tally {
 	return s.tallies[c.key()]
 }
 
+// attached reports whether the tries use a cluster that sunder did not start. They then get no more load and no other
+// faults than its user has named.
+func (s *shrinking) attached() bool { return s.base.Flags["attach"] != "" }
+
+func (s *shrinking) mostLoad() time.Duration {
+	if given, err := time.ParseDuration(s.base.Flags["time-limit"]); err == nil && s.attached() {
+		return given
+	}
+	return mostLoad
+}
+
 // try makes one try of a candidate, and counts it.
 func (s *shrinking) try(ctx context.Context, c candidate, limit time.Duration) (Try, error) {
-	r := c.reproducer(s.base, min(limit, max(mostLoad, c.round.shortestLoad(1))))
+	r := c.reproducer(s.base, min(limit, s.mostLoad()))
 	try, err := s.Try(ctx, r)
 	if err != nil && try.Hit == "" {
 		return try, err
@@ -195,22 +206,45 @@ func (s *shrinking) try(ctx context.Context, c candidate, limit time.Duration) (
 // the finding, and then under the whole load.
 func (s *shrinking) starts(run *Run) (all []candidate) {
 	whole := candidate{flags: s.base.Settings().without("ledger", "time-limit")}
-	focused := s.withWorkloads(whole, cmp.Or(run.workload, whole.flags["workload"]))
-	windows := run.round.windows()
+	if s.attached() {
+		return []candidate{whole}
+	}
+	focused := s.focused(whole, run)
 	if run.calm {
 		all = append(all, focused.withoutFaults())
 	}
+
+	// The tester refuses a step whose client process belongs to another workload.
+	windows, ofMembers := run.round.windows(), run.round.ofMembers().windows()
 	for i, w := range windows {
 		all = append(all, focused.withRound(w))
+		if i < len(ofMembers) {
+			all = append(all, focused.withRound(ofMembers[i]))
+		}
 		if i < 2 {
 			w.timed = true
 			all = append(all, whole.withRound(w), focused.denser().withRound(w))
 		}
 	}
+
+	seen := map[string]bool{}
+	all = slices.DeleteFunc(all, func(c candidate) bool {
+		defer func() { seen[c.key()] = true }()
+		return seen[c.key()]
+	})
 	if whole.flags["schedule"] == "" || len(windows) == 0 { // a reproducer names no other schedule
-		all = slices.Insert(all, min(len(all), 6), whole)
+		all = slices.Insert(all, min(len(all), seedRank), whole)
 	}
 	return all
+}
+
+// seedRank is how many schedules are tried before the seed.
+const seedRank = 6
+
+// focused returns a candidate with only the workload whose calls showed a finding, or else with its first one.
+func (s *shrinking) focused(c candidate, run *Run) candidate {
+	first, _, _ := strings.Cut(c.flags["workload"], ",")
+	return s.withWorkloads(c, cmp.Or(run.workload, first))
 }
 
 // withWorkloads returns a candidate with fewer workloads, and without the options of the others.
@@ -252,7 +286,10 @@ func (s *shrinking) raise(ctx context.Context, run *Run) error {
 
 // around returns the candidates that a first hit suggests, the most promising first.
 func (s *shrinking) around(c candidate) []candidate {
-	if len(c.round.steps) > 0 {
+	switch {
+	case s.attached():
+		return nil
+	case len(c.round.steps) > 0:
 		return c.variants()
 	}
 	return append(s.windowsOfHit(c), c.denser())
@@ -263,7 +300,7 @@ func (s *shrinking) windowsOfHit(c candidate) (all []candidate) {
 	const most = 3
 	for _, w := range s.tallyOf(c).run.round.windows() {
 		fewer := len(w.steps) < len(c.round.steps) || len(c.round.steps) == 0
-		if fewer && len(all) < most {
+		if fewer && len(all) < most && !s.attached() {
 			all = append(all, c.withRound(w))
 		}
 	}
@@ -312,6 +349,12 @@ func (s *shrinking) adopt(c candidate) error {
 // reductions returns the candidates that are smaller than the best one, those that matter most to a reader first.
 func (s *shrinking) reductions() (all []reduction) {
 	c := s.best
+	if strings.Contains(c.workloads(), ",") { // that makes all further tries cheaper
+		focused := s.focused(c.withRound(c.round.ofMembers()), s.tallyOf(c).run)
+		if len(focused.round.steps) > 0 || len(c.round.steps) == 0 {
+			all = append(all, reduction{candidate: focused, id: "workloads"})
+		}
+	}
 	if len(c.round.steps) > fewSteps || len(c.round.steps) == 0 && c.flags["nemesis"] != "none" {
 		for i, w := range s.windowsOfHit(c) {
 			all = append(all, reduction{candidate: w, id: fmt.Sprint("window ", i, " of ", len(c.round.steps))})
@@ -381,7 +424,7 @@ func (s *shrinking) finalLoad() time.Duration {
 	if t.hit.cut {
 		load = 10 * t.meanTime()
 	}
-	return max(min(max(load, leastLoad), mostLoad), t.hit.load.Truncate(time.Second))
+	return max(min(max(load, leastLoad), s.mostLoad()), t.hit.load.Truncate(time.Second))
 }
 
 // timeToMeasure estimates the time for the fresh tries, if one of them misses.
@@ -401,9 +444,9 @@ func (s *shrinking) result() Result {
 	r.About = foreign.Clip(cmp.Or(t.run.about, r.About), maxAbout)
 	r.Needs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.Needs, t.hit.needs))))
 	for _, smaller := range s.reductions() {
-		switch record := s.without[smaller.id]; {
+		switch record := cmp.Or(s.without[smaller.id], &tally{}); {
 		case smaller.part == "":
-		case record == nil:
+		case record.tries == record.hits:
 			r.Untried = append(r.Untried, smaller.part)
 		case record.judged > record.hits:
 			without := Rate{Hits: record.hits, Tries: record.judged}

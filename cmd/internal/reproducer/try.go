@@ -115,6 +115,9 @@ func (t *Tester) Try(ctx context.Context, r Reproducer) (try Try, err error) {
 
 	try, err = t.run(ctx, r, dir)
 	try.needs = needs
+	if ctx.Err() != nil && try.Hit == "" {
+		try.Blind = "it was cut short"
+	}
 	return try, cmp.Or(err, ctx.Err())
 }
 

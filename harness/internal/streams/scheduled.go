@@ -117,17 +117,20 @@ func (d scheduledDriver) await(ctx context.Context) (_ *fault.Fault, missed stri
 	return f, ""
 }
 
-// view returns the view from which the fault is chosen. If its nodes are renamed afterwards, their states say nothing.
+// view returns the view from which the fault is chosen. The step of a reproducer cannot wait for statuses. If its nodes
+// are renamed afterwards, their states say nothing.
 func (d scheduledDriver) view(ctx context.Context) fault.View {
 	env := d.stream.env
-	if d.fault.Leader == "" {
+	if d.step == 0 && d.fault.Leader == "" {
 		return env.view(ctx)
 	}
 	v := env.Observer.View(env.Cluster)
 	v.Can = env.capabilities()
-	v.Up = v.Nodes
-	v.Unplugged = nil
-	v.Stranded = nil
-	v.Leaders = []string{d.fault.Leader}
+	if d.fault.Leader != "" {
+		v.Up = v.Nodes
+		v.Unplugged = nil
+		v.Stranded = nil
+		v.Leaders = []string{d.fault.Leader}
+	}
 	return v
 }

@@ -1,0 +1,142 @@
+package reproducer
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/nemesis"
+)
+
+func writeFile(t *testing.T, path, text string) string {
+	t.Helper()
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+	return path
+}
+
+func TestAFileSurvivesReadingAndWriting(t *testing.T) {
+	const text = `# Run this with: sunder repeat FILE
+version: 1
+about: "Stale read: #1 is {old}."
+finding: linear/stale-read
+target: etcd@v3.7.5
+workload: register,kv
+seed: 7
+flags:
+  nodes: 3
+  roam: true
+  target-flag: a=1,b=2
+schedule:
+  every: 3s
+  faults:
+    - at 1s kill leader for 500ms
+    - {at: 2s, fault: {deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}], family: move-leader}, for: 10ms}
+needs: [node.kill]
+rate: {hits: 4, tries: 5}
+necessary:
+  - step 1
+`
+	path := writeFile(t, filepath.Join(t.TempDir(), File), text)
+	r, err := Read(path)
+	require.NoError(t, err)
+	require.Equal(t, []string{
+		"--fail-fast-on=linear", "--nodes=3", "--profile=fixed", "--roam=true", "--schedule=" + path, "--seed=7",
+		"--target=etcd@v3.7.5", "--target-flag=a=1,b=2", "--workload=register,kv",
+	}, r.Args(path))
+
+	require.NoError(t, r.Write(path))
+	written, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, text, string(written))
+
+	schedule, err := nemesis.Default().ReadSchedule(path)
+	require.NoError(t, err)
+	require.Len(t, schedule.Faults, 2)
+	require.True(t, schedule.Required)
+}
+
+func TestMistakesInAFile(t *testing.T) {
+	for text, want := range map[string]string{
+		"target: etcd":                                     "names no finding",
+		"finding: a/b\nsteps: []":                          "steps",
+		"finding: a/b\nversion: 2":                         "only version 1",
+		"finding: a/b\nflags: {out: /tmp}":                 "flags.out: a reproducer cannot have this",
+		"finding: a/b\nflags: {target: etcd}":              "flags.target: a reproducer cannot have this",
+		"finding: a/b\nrate: {hits: 6, tries: 5}":          "6 of 5 tries is not a rate",
+		"finding: a/b\nnemesis: kill\nschedule: {}":        "a schedule replaces the nemesis",
+		"finding: a/b\nflags: {pw: '${SUNDER_SECRET_NO}'}": "the environment variable SUNDER_SECRET_NO",
+	} {
+		_, err := Read(writeFile(t, filepath.Join(t.TempDir(), File), text))
+		require.ErrorContains(t, err, want, text)
+	}
+}
+
+func TestSecretsStayOutOfTheFile(t *testing.T) {
+	r := Reproducer{Finding: "log/panic", About: "n1 logged hunter2"}.With(Flags{
+		"target-flag": `snapshot-count=100,auth-token-ttl=5,password=hunter2,"hcl=encrypt = ""c2VjcmV0""",dsn=pg://u:pw9@h`,
+		"api-key":     "k-123456",
+		"auth":        "true",
+	})
+	r.FindSecrets(nil)
+	path := filepath.Join(t.TempDir(), File)
+	require.NoError(t, r.Write(path))
+
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	for _, secret := range []string{"hunter2", "c2VjcmV0", "pw9", "k-123456"} {
+		require.NotContains(t, string(text), secret)
+	}
+	require.Contains(t, string(text), "snapshot-count=100,auth-token-ttl=5,password=${SUNDER_SECRET_PASSWORD}")
+	require.Contains(t, string(text), "auth: true")
+
+	t.Setenv("SUNDER_SECRET_PASSWORD", "hunter2")
+	t.Setenv("SUNDER_SECRET_HCL", `encrypt = "c2VjcmV0"`)
+	t.Setenv("SUNDER_SECRET_DSN", "pg://u:pw9@h")
+	t.Setenv("SUNDER_SECRET_API_KEY", "k-123456")
+	read, err := Read(path)
+	require.NoError(t, err)
+	require.Equal(t, r.Args(path), read.Args(path))
+
+	require.NoError(t, read.Write(path)) // as into the directory of a try
+	again, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, string(text), string(again))
+}
+
+func TestPathsNeedNoWorkingDirectory(t *testing.T) {
+	top := t.TempDir()
+	target := writeFile(t, filepath.Join(top, "kv.yaml"), "")
+	path := writeFile(t, filepath.Join(top, "tests", "bugs", File),
+		"finding: a/b\ntarget: kv.yaml\nflags: {accept: missing.yaml}")
+
+	t.Chdir(t.TempDir())
+	r, err := Read(path)
+	require.NoError(t, err)
+	require.Equal(t, target, r.Target)
+	require.Equal(t, "missing.yaml", r.Flags["accept"], "the run names what it cannot find")
+
+	writeFile(t, "kv.yaml", "")
+	r, err = Read(path)
+	require.NoError(t, err)
+	require.Equal(t, "kv.yaml", r.Target, "the working directory comes first")
+}
+
+func TestSameBug(t *testing.T) {
+	for _, c := range []struct {
+		a, b string
+		same bool
+	}{
+		{"linear/stale-read", "linear/reverted-value", true},
+		{"linear/stale-read", "kv/stale-read", false},
+		{"log/panic/nil-dereference/get", "log/panic/nil-dereference/get", true},
+		{"log/panic/nil-dereference/get", "log/panic/nil-dereference/put", false},
+		{"recovery/no-restart/open-wal", "recovery/no-restart/open-db", false},
+		{"recovery/no-restart/open-wal", "recovery/no-recovery", false},
+	} {
+		require.Equal(t, c.same, SameBug(c.a, c.b), "%s and %s", c.a, c.b)
+		require.Equal(t, c.same, SameBug(c.b, c.a), "%s and %s", c.b, c.a)
+	}
+}
