@@ -25,8 +25,8 @@ func newRecording(t *testing.T) *recording {
 	r := &recording{Builder: reportstest.NewBuilder(t), t: t}
 	r.Step = 0
 	r.Note(history.Controller, history.FTest, "", history.Test{
-		Version: 1, Nodes: []string{"n1", "n2", "n3", "n4", "n5"},
-		Timing: &history.Timing{Election: 250 * time.Millisecond},
+		Version: 1, Checkers: []string{"linear"}, Nodes: []string{"n1", "n2", "n3", "n4", "n5"},
+		Timing: &history.Timing{Heartbeat: time.Millisecond, Election: 250 * time.Millisecond},
 	})
 	r.elect(0, "n4", 1)
 	r.Note(history.Controller, history.FPhase, "", history.PhaseLoad)
@@ -35,7 +35,7 @@ func newRecording(t *testing.T) *recording {
 
 func (r *recording) elect(ms time.Duration, node string, term uint64) {
 	r.At = ms * time.Millisecond
-	r.Note(history.Observer, history.FClaim, node, history.Claim{Term: term})
+	r.Note(history.Observer, history.FClaim, node, history.Claim{Term: term, Source: "log"})
 }
 
 // fault records a fault with one action, and returns its index.
