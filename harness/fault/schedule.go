@@ -25,7 +25,7 @@ type Schedule struct {
 	// Nodes names the members. If it is given, the cluster must have exactly these.
 	Nodes []string `json:"nodes,omitempty"`
 	// Every repeats the faults with this period, for as long as a whole round fits into the load. By default they
-	// happen once. A fault that is not due by the end of its round is left out of that round.
+	// happen once. A fault whose trigger has not fired by the end of its round is left out of that round.
 	Every Duration `json:"every,omitempty"`
 	// Faults lists the faults. In a file, each may also be a sentence, such as "at 5s isolate leader for 3s". See
 	// docs/reference/runs.md#schedules.

@@ -18,9 +18,9 @@ const root = "../../.."
 // packages are the directories that declare the types of the formats.
 var packages = []string{
 	"checkers/checking", "checkers/liveness", "checkers/serial", "cmd/internal/attach", "cmd/internal/checkflags",
-	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/ledger", "cmd/suite", "harness/fault",
-	"harness/history", "harness/node", "harness/waypoint", "nemesis", "reports", "reports/score", "reports/story",
-	"targets/described",
+	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/ledger", "cmd/internal/reproducer", "cmd/suite",
+	"harness/fault", "harness/history", "harness/node", "harness/waypoint", "nemesis", "reports", "reports/score",
+	"reports/story", "targets/described",
 }
 
 var pages = []page{
@@ -57,6 +57,7 @@ default. [Target files](target-file.md) have a page of their own.`, []section{
 		{"### Fault", "fault.Fault", fields},
 		{"### Action", "fault.Action", fields},
 		{"### Link", "history.Link", fields},
+		{"## Reproducer", "reproducer.Reproducer", fields},
 		{"## Accept file", "checkflags.acceptFile", fields},
 		{"## Hosts file", "hostsfile.file", fields},
 		{"## Attach file", "attach.File", fields},
