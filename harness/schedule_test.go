@@ -104,6 +104,7 @@ func TestSchedulesAreChecked(t *testing.T) {
 		"use --nodes 3":                   s(1, node.Names(3), fault.Scheduled{At: second, For: second, Fault: kill}),
 		"fault 2 of the schedule: it":     s(1, nil, fault.Scheduled{At: second, For: second, Fault: kill}, fault.Scheduled{At: second, For: second}),
 		"must be positive, got 1s and 0s": s(1, nil, fault.Scheduled{At: second, Fault: kill}),
+		"cannot come after another one":   s(1, nil, fault.Scheduled{Relative: true, For: second, Fault: kill}),
 		"use a longer --time-limit":       s(1, nil, fault.Scheduled{At: 60 * second, For: second, Fault: kill}),
 		`unknown action "flood"`: s(1, nil, fault.Scheduled{For: second, Fault: &fault.Fault{
 			Family: "flood", Deeds: []fault.Action{{Kind: "flood"}}}}),
@@ -169,4 +170,60 @@ faults:
 		require.ErrorContains(t, test.Validate(), `must end within "every"`)
 		require.ErrorContains(t, test.Validate(), `got "n9"`)
 	})
+}
+
+// playSchedule runs a schedule for 29 s, and returns the faults and the result of the checker progress.
+func playSchedule(t *testing.T, text string) (faults []history.Fault, progress checking.Result) {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := nemesis.Default().ParseSchedule([]byte(text))
+		require.NoError(t, err)
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
+		test.Schedule = s
+		test.Deeds = nemesis.Default().Deeds()
+		test.TimeLimit = 29 * time.Second
+		h, results, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		require.NoError(t, h.Notes().Err())
+		faults = h.Notes().Faults
+		progress = results["progress"]
+	})
+	return faults, progress
+}
+
+func TestStepsFollowEventsAndEachOtherInEveryRound(t *testing.T) {
+	faults, progress := playSchedule(t, `
+finding: linear/stale-read
+schedule:
+  every: 10s
+  faults:
+    - at 1s kill n4 for 5s while n4 leads
+    - after 0s when leader-elected/100ms pause leader for 200ms
+    - after 700ms pause leader for 200ms
+`)
+	require.Equal(t, checking.Valid, progress.Verdict, progress.Why)
+	require.Len(t, faults, 6)
+	require.Equal(t, []string{"n1"}, faults[0].Took.Down, "it leads at first")
+	for round := range slices.Chunk(faults, 3) {
+		for i, f := range round {
+			require.True(t, f.Confirmed, f.Err)
+			require.Equal(t, i+1, f.Step)
+		}
+		require.NotEqual(t, round[0].Took.Down, round[1].Took.Down, "the second step hits the new leader")
+		require.Equal(t, 700*time.Millisecond, round[2].Began-round[1].Began, "the clock is simulated")
+	}
+}
+
+func TestAStepThatDoesNotActIsVetoed(t *testing.T) {
+	faults, progress := playSchedule(t, `
+finding: linear/stale-read
+schedule:
+  every: 10s
+  faults: [at 1s kill n1 for 1s, "at 2s when behind:100000000 kill n2 for 1s", after 1s pause n3 for 1s]
+`)
+	require.Equal(t, checking.Unknown, progress.Verdict)
+	require.Regexp(t, `step 2 \(.*\) acted in 0 of 2 rounds: .*never fired`, progress.Why)
+	require.Len(t, faults, 6)
+	for _, f := range faults {
+		require.Equal(t, f.Step == 1, f.Confirmed, "a step after one that was left out is left out too")
+	}
 }

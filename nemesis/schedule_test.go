@@ -35,10 +35,42 @@ func TestSentences(t *testing.T) {
 	require.Equal(t, []string{"n1", "n3"}, s.Faults[0].Pick.Nemesis.Next(aRand(), v).Deeds[0].Nodes)
 }
 
+func TestThePartsOfASentence(t *testing.T) {
+	const second = fault.Duration(time.Second)
+	elected := &fault.Trigger{Event: fault.LeaderElected, After: 30 * time.Millisecond}
+	for text, want := range map[string]fault.Scheduled{
+		"after 2s kill for 1s":                                         {At: 2 * second, Relative: true},
+		"at 2s when leader-elected/30ms kill leader for 1s":            {At: 2 * second, When: elected},
+		"at 0s  kill n2   for 1s while n1 leads":                       {Leader: "n1"},
+		"after 0s when leader-elected/30ms kill for 1s while n3 leads": {Relative: true, When: elected, Leader: "n3"},
+	} {
+		s, err := Default().ParseSchedule([]byte("faults: ['" + text + "']"))
+		require.NoError(t, err, text)
+		want.Lane = "schedule"
+		want.For = second
+		want.Pick = s.Faults[0].Pick
+		require.Equal(t, want, s.Faults[0], text)
+		require.False(t, s.Required)
+	}
+}
+
+func TestTheScheduleOfAReproducer(t *testing.T) {
+	s, err := Default().ParseSchedule([]byte("finding: log/a\nseed: 1\nschedule: {every: 3s, faults: [at 1s kill for 1s]}"))
+	require.NoError(t, err)
+	require.True(t, s.Required)
+	require.Equal(t, fault.Duration(3*time.Second), s.Every)
+	require.Len(t, s.Faults, 1)
+}
+
 func TestBadSchedules(t *testing.T) {
 	for text, want := range map[string]string{
 		"faults: [at 5s]":                                      `a fault is written like "at 5s isolate leader for 3s"`,
-		"faults: [about 5s kill for 3s]":                       `must begin with "at" or "when", got "about"`,
+		"faults: [about 5s kill for 3s]":                       `must begin with "at", "after" or "when", got "about"`,
+		"faults: [at 1s kill for 1s while n1]":                 "a fault is written like",
+		"faults: [after 1s at 1s kill for 1s]":                 "a fault is written like",
+		"faults: [after noon kill for 3s]":                     "invalid duration",
+		"finding: log/a":                                       "this reproducer has no schedule",
+		"finding: a\nschedule:\n  faults: [at 5s]":             "line 3: fault 1",
 		"faults: [at noon kill for 3s]":                        "invalid duration",
 		"faults: [at 1s kill for long]":                        "invalid duration",
 		"faults: [when noon kill for 3s]":                      "unknown event",

@@ -180,8 +180,7 @@ func (r Run) conditions() *Conditions {
 	notes := r.History.Notes()
 	t, _ := r.History.Test()
 	c := &Conditions{Instruments: instrumentsOf(t, notes.Taps)}
-	failsFast := t.Options["fail-fast"] == "true" || t.Options["fail-fast-on"] != ""
-	c.FailedFast = failsFast && len(notes.Findings) > 0
+	c.FailedFast = t.FailFast && len(notes.Findings) > 0
 	if t.Workload != "" {
 		c.Workloads = strings.Split(t.Workload, ",")
 	}

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -96,5 +97,25 @@ func TestNeedsNameRealSignatures(t *testing.T) {
 			require.NoError(t, err)
 			require.True(t, strings.HasPrefix(need.Signature, name+"/"), need.Signature)
 		}
+	}
+}
+
+func TestALoadThatAnotherFindingEndedProvesNoAbsence(t *testing.T) {
+	for failFast, want := range map[bool]Status{false: Passed, true: Unknown} {
+		run := Run{History: &history.History{}}
+		for i, note := range [][2]string{
+			{history.FTest, fmt.Sprintf(`{"version":1,"fail_fast":%t}`, failFast)},
+			{history.FFinding, `{"checker":"wire","why":"two leaders"}`},
+		} {
+			e := history.Event{Index: i, Process: history.Controller, Kind: history.Note, F: note[0], Value: []byte(note[1])}
+			require.NoError(t, run.History.Append(e))
+		}
+		run.Results = []checking.Result{
+			{Checker: "log", Verdict: checking.Valid},
+			{Checker: "wire", Verdict: checking.Invalid, Findings: []checking.Finding{{Signature: "wire/double-leader"}}},
+		}
+		status, _, why := Expectation("lacks:log/panic").Judge(run.Summarize(), "")
+		require.Equal(t, want, status, why)
+		require.Equal(t, failFast, strings.Contains(why, "another violation ended the load"), why)
 	}
 }

@@ -48,6 +48,7 @@ type faultSpec struct {
 	err       string
 	unhealed  bool
 	lesser    string
+	step      int
 }
 
 // passingRun returns a run that passes the progress checker.
@@ -110,7 +111,7 @@ func (r runSpec) history(t *testing.T) *history.History {
 	say(history.FPhase, history.PhaseLoad)
 	for id, f := range r.faults {
 		second(r.perSecond/2, r.perSecond/2)
-		nemesis(history.Invoke, f.f, fmt.Sprintf(`{"id":%d,"fault":%s,"randomized":%t}`, id, f.what, f.random), "")
+		nemesis(history.Invoke, f.f, fmt.Sprintf(`{"id":%d,"fault":%s,"randomized":%t,"step":%d}`, id, f.what, f.random, f.step), "")
 		now++
 		if f.confirmed {
 			nemesis(history.OK, f.f, fmt.Sprintf(`{"id":%d,"evidence":{"it":"acts"},"lesser":%q}`, id, f.lesser), "")
@@ -246,6 +247,30 @@ func TestProgress(t *testing.T) {
 		r := checktest.Check(t, "progress", spoilt.history(t))
 		require.Equal(t, checking.Unknown, r.Verdict, want)
 		require.Contains(t, r.Why, want)
+	}
+}
+
+func TestEachStepMustActInAQuarterOfItsRounds(t *testing.T) {
+	acts := faultSpec{f: "kill", what: `{"nodes":["n1"]}`, confirmed: true, step: 1}
+	for name, miss := range map[string]faultSpec{
+		"idle":     {nothing: true, err: "not reached"},
+		"failed":   {err: "no such failpoint"},
+		"degraded": {confirmed: true, lesser: "killed elsewhere"},
+	} {
+		miss.f = "failpoint"
+		miss.what = acts.what
+		miss.step = 2
+		hit := faultSpec{f: miss.f, what: miss.what, confirmed: true, step: 2}
+		r := passingRun()
+		r.faults = []faultSpec{acts, hit, acts, miss, acts, miss, acts, miss}
+		result := checktest.Check(t, "progress", r.history(t))
+		require.Equal(t, checking.Valid, result.Verdict, "%s: %s", name, result.Why)
+		require.Equal(t, 3, result.Tally.Excused["idle-round"], name)
+
+		r.faults = append(r.faults, acts, miss)
+		result = checktest.Check(t, "progress", r.history(t))
+		require.Equal(t, checking.Unknown, result.Verdict, name)
+		require.Contains(t, result.Why, "step 2 (failpoint) acted in 1 of 5 rounds: "+miss.err+miss.lesser)
 	}
 }
 

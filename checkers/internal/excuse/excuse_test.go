@@ -363,6 +363,7 @@ func TestBoundaries(t *testing.T) {
 			decides(FewIdleFaults(3, 1, 1), FewIdleFaults(2, 1, 1)), decides(FewIdleFaults(10, 5, 0), FewIdleFaults(9, 5, 0)),
 			decides(FewIdleFaults(18, 2, 2), FewIdleFaults(17, 2, 2)),
 		},
+		IdleRound:     {decides(EnoughRounds(1, 4), EnoughRounds(1, 5)), decides(EnoughRounds(1, 1), EnoughRounds(0, 1))},
 		UnreadWrite:   {decides(FewUnread(5, 10), FewUnread(6, 10))},
 		RareOperation: {decides(IsRare(1, 101, true), IsRare(1, 100, true)), decides(IsRare(1, 2, false), IsRare(1, 2, true))},
 		Starved: {
