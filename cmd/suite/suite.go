@@ -219,6 +219,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 			if own, err = e.addReproducer(own); err != nil {
 				return nil, wrong(path+".reproducer", err)
 			}
+			f.Runs[i].Name = e.Name // later entries must not take it
 		}
 		if err := e.checkName(f.Runs[:i]); err != nil {
 			return nil, wrong(path+".name", err)

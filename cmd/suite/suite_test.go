@@ -3,6 +3,7 @@ package suite
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -85,6 +86,52 @@ runs:
 	} {
 		_, err := Parse("s.yaml", []byte("runs: [flags: {"+list+"}]"), anything)
 		require.ErrorContains(t, err, want)
+	}
+}
+
+const staleRead = `
+finding: linear/stale-read
+target: raft
+workload: kv
+seed: 7
+flags: {bug: stale-read, nodes: 3, time-limit: 6s}
+schedule: {every: 2s, faults: [at 1s isolate leader for 1s]}
+`
+
+func TestAnEntryRunsAReproducer(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("r.yaml", []byte(staleRead), 0o644))
+	const rest = " --nodes=3 --profile=fixed --schedule=r.yaml --time-limit="
+	for fields, want := range map[string]struct{ name, args string }{
+		"expect: invalid": {"r.yaml seed 7", "--target=raft --fleet=auto --workload=kv --seed=7 --bug=stale-read" + rest + "6s"},
+		"target: etcd":    {"r.yaml seed 7", "--target=etcd --fleet=auto --workload=kv --seed=7" + rest + "6s"},
+		"name: stale, target: raft, fleet: netns, seed: 2, flags: {time-limit: 1m}": {
+			"stale seed 2", "--target=raft --fleet=netns --workload=kv --seed=2" + rest + "1m",
+		},
+	} {
+		s, err := Parse("s.yaml", []byte("flags: {time-limit: 20s}\nruns: [{reproducer: r.yaml, "+fields+"}]"), anything)
+		require.NoError(t, err, fields)
+		require.Len(t, s.Cells, 1)
+		require.Equal(t, want.name, s.Cells[0].Name())
+		require.Equal(t, want.args, strings.Join(s.Cells[0].Args(), " "))
+	}
+}
+
+func TestMistakesWithReproducers(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct{ file, runs, want string }{
+		{staleRead, "{reproducer: gone.yaml}", "s.yaml:1:21: open gone.yaml"},
+		{"target: raft", "{reproducer: r.yaml}", "s.yaml:1:21: r.yaml is not a reproducer"},
+		{staleRead + "fleat: local", "{reproducer: r.yaml}", `unknown field "fleat"`},
+		{staleRead + "rate: {hits: 6, tries: 5}", "{reproducer: r.yaml}", "6 of 5 tries is not a rate"},
+		{"finding: log/a\ntarget: mysql", "{reproducer: r.yaml}", `unknown target "mysql"`},
+		{staleRead, "{reproducer: r.yaml, nemesis: kill}", "a schedule replaces the nemesis"},
+		{staleRead, "{reproducer: r.yaml, expect: valid}", "a run with a planted bug is never valid"},
+		{staleRead, "{reproducer: r.yaml}, {reproducer: r.yaml, target: etcd}", `an earlier entry is also named "r.yaml"`},
+	} {
+		require.NoError(t, os.WriteFile("r.yaml", []byte(c.file), 0o644))
+		_, err := Parse("s.yaml", []byte("runs: ["+c.runs+"]"), anything)
+		require.ErrorContains(t, err, c.want)
 	}
 }
 

@@ -1,7 +1,6 @@
 package memory
 
 import (
-	"context"
 	"fmt"
 	"io/fs"
 	"os"
@@ -14,8 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -37,6 +38,9 @@ type nightly struct {
 	// repeat is what each repeat does; nil means that there are none. killed ends the night in its last run.
 	repeat *recordtest.Run
 	killed bool
+	// shrinker makes reproducers, if it has a budget. tries has the arguments of the last night's tries and repeats.
+	shrinker reproducer.Shrinker
+	tries    [][]string
 }
 
 func newNightly(t *testing.T) *nightly {
@@ -49,9 +53,11 @@ func (n *nightly) night(runs ...recordtest.Run) record.Result {
 }
 
 func (n *nightly) resume(runs ...recordtest.Run) record.Result {
+	n.tries = nil
 	sys := &recordtest.System{}
 	sys.Next = func(args []string) recordtest.Run {
 		if args != nil {
+			n.tries = append(n.tries, args)
 			return *n.repeat
 		}
 		return runs[len(sys.Calls)-1]
@@ -75,10 +81,14 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	runner := record.Runner{Jobs: 1, Args: func(int) []string { return nil }, AtMost: func(int) time.Duration { return time.Hour }}
 	err = runner.Run(n.Context(), d, plan)
 	if err == nil && n.repeat != nil {
-		err = record.Repeater{Budget: time.Hour, Plan: func(context.Context, record.Tracked) (record.RepeatRun, error) {
+		repeater := record.Repeater{Budget: time.Hour, Shrinker: n.shrinker}
+		repeater.Plan = func(t record.Tracked, dir string) (record.RepeatRun, error) {
 			require.NotEqual(n, reports.Passed, d.Result().Worst(), "a repeat may still fail")
-			return record.RepeatRun{Args: []string{"repeat"}, AtMost: time.Hour}, nil
-		}}.Run(n.Context(), d)
+			run, err := recordtest.Plan(t, dir)
+			run.Case = len(runs) - 1
+			return run, err
+		}
+		err = repeater.Run(n.Context(), d)
 	}
 	return d.Finish(n.Context(), err, nil)
 }
@@ -122,6 +132,94 @@ func TestTheLifeOfAFinding(t *testing.T) {
 	require.Equal(t, "failed; returned log/a 1/11", morning(n.night(bugA)), "clean repeats do not close it at once")
 	n.repeat = &bugA
 	require.Equal(t, "failed; ongoing log/a 4/15", morning(n.night(valid)), "a repeat can fail the night")
+}
+
+// requireReproducer requires that the memory has a finding's reproducer and report, and that its page names them.
+func (n *nightly) requireReproducer(t record.Tracked) {
+	dir := filepath.Join(n.path, evidenceOf(t))
+	r, err := reproducer.Read(filepath.Join(dir, reproducer.File))
+	require.NoError(n, err)
+	require.Equal(n, reproducer.Rate{Hits: 5, Tries: 5}, r.Rate)
+	require.FileExists(n, filepath.Join(dir, bugreport.File))
+	require.Contains(n, n.page(), "sunder repeat "+dir)
+}
+
+func TestAReproducerClosesItsFinding(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	found := n.night(bugA, valid, valid).Tracked[0]
+	n.requireReproducer(found)
+	require.Equal(t, 5, found.NeededRepeats, "one hit in three runs would need 57")
+	require.NoError(t, os.RemoveAll(n.out))
+
+	require.Equal(t, reports.Failed, n.night(valid).Worst())
+	require.Len(t, n.tries, 1, "it is neither shrunk nor measured again")
+	require.Contains(t, n.tries[0], "--nodes=3", "shrinking has removed two")
+	n.requireReproducer(found)
+
+	n.repeat = &slow // as if a step did not act
+	for range 2 {
+		result := n.night(valid)
+		require.Zero(t, result.Findings[0].CleanRepeats)
+		require.Contains(t, result.Warnings[0], "log/a was not tested again")
+	}
+
+	n.repeat = &valid
+	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
+	require.Len(t, n.tries, 5)
+}
+
+func TestAnotherAnomalyOfTheSameCheckerIsNoCleanRepeat(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.night(bugA)
+	n.repeat = &recordtest.Run{Signatures: []string{"log/b"}}
+	n.shrinker.Budget = 0
+	result := n.night(valid)
+	require.Equal(t, reports.Failed, result.Worst())
+	require.Equal(t, "log/a", result.Tracked[0].Signature)
+	require.Zero(t, result.Tracked[0].CleanRepeats)
+	require.Contains(t, result.Warnings[0], "the same checker found another violation")
+}
+
+func TestAFindingThatDoesNotReproduceIsShrunkOnce(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &slow
+	example := n.night(bugA).Tracked[0].Example
+	require.True(t, example.Shrunk)
+	require.False(t, example.Measured)
+
+	n.night(valid)
+	require.Len(t, n.tries, reproducer.MostInconclusive)
+}
+
+func TestTheMergeKeepsTheReproducerOfAShard(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.ReadOnly = true
+	n.night(bugA)
+	n.ReadOnly = false
+	n.requireReproducer(n.merge(n.out).Tracked[0])
+}
+
+func TestAnUnreportedTryOutlivesItsTestCase(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugAB
+	n.night(valid, valid, bugA)
+	path := filepath.Join(n.out, reports.RecordFile)
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	lastLine := strings.LastIndex(strings.TrimSpace(string(text)), "\n") + 1
+	require.Contains(t, string(text[lastLine:]), `"reported":true`)
+	require.NoError(t, os.Truncate(path, int64(lastLine)))
+
+	n.repeat = nil
+	require.Equal(t, reports.Failed, n.resume(valid).Worst(), "the new suite has fewer test cases")
 }
 
 func (n *nightly) merge(dirs ...string) record.Result {

@@ -69,7 +69,8 @@ func (e End) brief() string {
 
 func (j *Job) carry(a Attempt) {
 	a.Carried = true
-	if a.Role == Unplanned || a.Role == Repeat {
+	ofEarlierCase := a.Role == Repeat || a.Role == Replay && j.Kind == Suite // this job may not have that test case
+	if a.Role == Unplanned || ofEarlierCase {
 		a.Role = OfSearch
 	}
 	j.add(a)

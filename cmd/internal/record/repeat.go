@@ -111,7 +111,8 @@ func (r Repeater) Run(ctx context.Context, d *Dir) error {
 func (t *turns) add(end End) error {
 	t.made++
 	t.took = end.Took
-	if len(end.Lacks) > 0 || len(end.Violations) > 0 {
+	showedIt := len(end.Violations) > 0 && end.Blind == "" // another violation may hide it in every repeat
+	if len(end.Lacks) > 0 || showedIt {
 		t.inconclusive = 0
 		return nil
 	}

@@ -82,6 +82,11 @@ func relocate(out string, l *ledger.Ledger) {
 		f.Command = record.Relocate(f.Command, out, copied)
 		if f.Replay != nil {
 			f.Replay.Command = record.Relocate(f.Replay.Command, out, copied)
+			for i, path := range f.Replay.Files {
+				if run := filepath.Base(filepath.Dir(path)); copied[run] != "" {
+					f.Replay.Files[i] = filepath.Join(out, run, filepath.Base(path))
+				}
+			}
 		}
 		l.Findings[signature] = f
 	}

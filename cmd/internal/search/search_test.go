@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -42,7 +43,7 @@ func standIn(words string) (run recordtest.Run) {
 	return run
 }
 
-// scripted returns a search whose runs have these results, and whose budget ends with the last of them. A replay, also
+// scripted returns a search whose runs have these results, and whose budget ends with the last of them. A try, also
 // on the base, is invalid with the signature log/a unless it has three nodes.
 func scripted(out string, results ...string) Search {
 	made := 0
@@ -62,10 +63,11 @@ func scripted(out string, results ...string) Search {
 	return Search{
 		System: sys, Tested: tested, Target: "raft", Out: out, Budget: time.Hour, TimeLimit: time.Minute, Longest: time.Minute,
 		Settings: func([]string) (map[string]string, error) { return nil, nil },
-		Flags: func(options map[string]string) map[string]string {
-			return map[string]string{"profile": "fixed", "nodes": options["nodes"]}
+		Flags: func(options map[string]string) reproducer.Flags {
+			return reproducer.Flags{"nemesis": "none", "nodes": options["nodes"]}
 		},
-		Enough: func(r Run) bool { return r.Number == len(results) },
+		Shrinker: recordtest.Shrinker(),
+		Enough:   func(r Run) bool { return r.Number == len(results) },
 	}
 }
 
@@ -109,7 +111,7 @@ func repeat(result string, n int) []string { return strings.Fields(strings.Repea
 func TestResult(t *testing.T) {
 	for name, c := range map[string]struct {
 		runs, want []string
-		kept       int
+		kept       int // runs, and one try for each reproducer
 	}{
 		"all valid":          {repeat("valid", 3), []string{"runs passed"}, 0},
 		"one in ten unknown": {append(repeat("valid", 9), "tested-too-little"), []string{"runs passed"}, 1},
@@ -120,10 +122,10 @@ func TestResult(t *testing.T) {
 		}, 0},
 		"findings": {[]string{"log/a log/b", "valid", "log/a", "log/b log/c"}, []string{
 			"runs passed", "log/a failed", "log/b failed", "log/c failed",
-		}, 2},
+		}, 4},
 		"one in twenty undecided":      {append(repeat("valid", 19), "undecided"), []string{"runs passed", "unknown run 1 unknown"}, 1},
-		"a run dies after a violation": {[]string{"log/a dies"}, []string{"runs passed", "log/a failed"}, 1},
-		"an exit besides a finding":    {[]string{"log/a node-exited"}, []string{"runs passed", "log/a failed", "unknown run 1 unknown"}, 1},
+		"a run dies after a violation": {[]string{"log/a dies"}, []string{"runs passed", "log/a failed"}, 2},
+		"an exit besides a finding":    {[]string{"log/a node-exited"}, []string{"runs passed", "log/a failed", "unknown run 1 unknown"}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := t.TempDir()
@@ -137,15 +139,15 @@ func TestResult(t *testing.T) {
 	}
 }
 
-func TestANewFindingIsReplayedOnce(t *testing.T) {
+func TestANewFindingIsShrunkOnce(t *testing.T) {
 	out := t.TempDir()
 	first := scripted(out, "log/a log/b", "log/a")
 	result := finish(t, first)
-	require.Equal(t, "sunder run --nodes=5 --profile=fixed", result.Outcomes[1].Command, "with three nodes it is valid")
-	require.Equal(t, "In 2 runs: <b>log/a</b> happened. The command reproduced it in 5 of 5 tries.", result.Outcomes[1].Why)
+	require.Equal(t, "5", reproducerIn(t, out, result.Outcomes[1].Command).Flags["nodes"], "with three it is valid")
+	require.Equal(t, "In 2 runs: <b>log/a</b> happened. Its reproducer showed it in 5 of 5 tries.", result.Outcomes[1].Why)
 	require.Equal(t, "In 1 run, first together with log/a.", result.Outcomes[2].Why)
-	require.Len(t, calls(first), 2+3+1+finalTries, "two runs, three tries of the seed, and one with fewer nodes")
-	require.NotContains(t, calls(first)[1], "--profile=fixed", "the first runs come before any replay")
+	require.Len(t, calls(first), 2+2+2+5, "two runs, two tries of the seed, two with fewer nodes, and five fresh ones")
+	require.NotContains(t, calls(first)[1], "--profile=fixed", "the first runs come before any try")
 	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
 
 	second := scripted(out, "log/a")
@@ -165,7 +167,7 @@ func TestAFindingHasItsOwnDescription(t *testing.T) {
 	require.Equal(t, "In 1 run: <b>log/c</b> happened.", result.Outcomes[1].Why)
 }
 
-func TestAFixedBugIsNotReplayed(t *testing.T) {
+func TestAFixedBugIsNotShrunk(t *testing.T) {
 	s := scripted(t.TempDir(), "log/a log/old")
 	require.Equal(t, []string{"runs passed", "log/a failed", "log/old failed"}, statuses(finish(t, s)))
 	require.Len(t, calls(s), 1)
@@ -407,20 +409,28 @@ func TestASearchThatCannotBeginLeavesNothingGreen(t *testing.T) {
 	}
 }
 
-func TestAReplayMayFindSomethingElse(t *testing.T) {
-	s := scripted(t.TempDir(), "log/z")
-	result := finish(t, s)
-	require.Equal(t, []string{"runs passed", "log/a failed", "log/z failed"}, statuses(result))
-	require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
-	require.Contains(t, result.Outcomes[2].Why, "None of 5 replays reproduced it")
+func TestATryMayFindSomethingElse(t *testing.T) {
+	for signature, want := range map[string]string{
+		"log/z":       "Its reproducer showed it in 5 of 5 tries", // one bug can give several anomalies
+		"log/panic/f": "None of 3 tries",
+		"wire/z":      "None of 3 tries",
+	} {
+		s := scripted(t.TempDir(), signature)
+		result := finish(t, s)
+		require.Equal(t, []string{"runs passed", "log/a failed", signature + " failed"}, statuses(result))
+		require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
+		require.Contains(t, result.Outcomes[2].Why, want)
+	}
 }
 
 func TestAReplayThatNoLongerWorksIsReplaced(t *testing.T) {
-	for _, old := range []ledger.Replay{{Files: []string{"gone.json"}, Reproduced: 5}, {Server: "old", Reproduced: 5}, {}} {
+	for _, old := range []ledger.Replay{
+		{Server: "raft", Files: []string{"gone.json"}, Reproduced: 5}, {Server: "old", Reproduced: 5}, {Server: "raft"},
+	} {
 		s := scripted(t.TempDir(), "log/a")
 		s.Earlier = ledger.New("raft")
 		s.Earlier.Findings["log/a"] = ledger.Finding{Replay: &old}
-		require.Contains(t, finish(t, s).Outcomes[1].Why, "reproduced it in 5 of 5")
+		require.Contains(t, finish(t, s).Outcomes[1].Why, "showed it in 5 of 5")
 	}
 }
 
@@ -454,8 +464,8 @@ func TestFindingsOfTheBaseAreLeftOut(t *testing.T) {
 	}{
 		"the base has it":    {[]string{"log/a", "log/a"}, []string{"runs passed"}, nil, 1, "in 2, the base also has log/a"},
 		"it may hide others": {[]string{"log/a stopped-at-finding"}, []string{"runs unknown", "unknown run 1 unknown"}, nil, 1, checking.StoppedAtFinding.Remedy()},
-		"it hides another":   {[]string{"log/a > log/b"}, []string{"runs passed", "log/b failed"}, nil, baseTries, "did not show it"},
-		"it has a part":      {[]string{"log/a log/b"}, []string{"runs passed", "log/b failed"}, nil, baseTries, "The base main did not show it in 4 runs."},
+		"it hides another":   {[]string{"log/a > log/b"}, []string{"runs passed", "log/b failed"}, nil, 1 + baseTries, "did not show it"},
+		"it has a part":      {[]string{"log/a log/b"}, []string{"runs passed", "log/b failed"}, nil, 1 + baseTries, "The base main did not show it in 4 runs."},
 		"it is not tested":   {[]string{"log/a"}, []string{"runs passed", "log/a failed"}, os.ErrInvalid, 0, "The base main could not be tested"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -472,7 +482,8 @@ func TestFindingsOfTheBaseAreLeftOut(t *testing.T) {
 			all := strings.Join(calls(s), " ")
 			require.Equal(t, c.tries, strings.Count(all, "--pin=base"))
 			require.Equal(t, len(c.runs), strings.Count(all, "--pin=change"))
-			require.NotContains(t, all, "--fail-fast")
+			require.NotContains(t, strings.Fields(all), "--fail-fast")
+			require.Equal(t, c.tries, strings.Count(all, "--pin=base "+reproducer.WholeLoad), "the last value counts")
 			require.NotContains(t, result.Outcomes[0].Command, "--pin")
 		})
 	}
@@ -515,7 +526,7 @@ func TestTheOrderOfEventsDoesNotMatterToTheBase(t *testing.T) {
 func TestAnAvoidedBugOfTheBaseExcusesNothing(t *testing.T) {
 	s := withBase(scripted(t.TempDir(), "log/avoided"), nil)
 	s.FailFast = true
-	s.Flags = func(map[string]string) map[string]string { return map[string]string{"schedule": "short.json"} }
+	s.Flags = func(map[string]string) reproducer.Flags { return reproducer.Flags{"schedule": "short.json"} }
 	override(s, "--pin=base", "log/avoided")
 	require.Equal(t, []string{"runs passed", "log/avoided failed"}, statuses(finish(t, s)))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -40,6 +41,23 @@ type Run struct {
 
 // Tolerated is the signature of a known bug.
 const Tolerated = "log/known"
+
+// Shrinker returns a shrinker with the default settings, which lacks a runner.
+func Shrinker() reproducer.Shrinker {
+	return reproducer.Shrinker{
+		Budget: reproducer.DefaultBudget, Tries: reproducer.DefaultTries, Need: reproducer.DefaultNeed,
+	}
+}
+
+// Plan is a [record.Repeater].Plan that runs the reproducer of an example, or else five nodes without faults.
+func Plan(t record.Tracked, dir string) (run record.RepeatRun, err error) {
+	run.AtMost = time.Hour
+	run.Reproducer = reproducer.Reproducer{Finding: t.Signature, Nemesis: "none", Flags: reproducer.Flags{"nodes": "5"}}
+	if t.Example.Measured {
+		run.Reproducer, err = reproducer.ReadStored(filepath.Join(dir, reproducer.File))
+	}
+	return run, err
+}
 
 // System is a [record.System] that starts no process and syncs no file. It is not safe for concurrent use.
 type System struct {
@@ -127,7 +145,8 @@ func (s *System) writeHistory(dir string, run Run) error {
 	if err != nil {
 		return err
 	}
-	test := history.Test{Version: 1, KnownBugs: s.KnownBugs, Options: map[string]string{"nodes": "5", "run": string(text)}}
+	options := map[string]string{"nodes": "5", "run": string(text)}
+	test := history.Test{Version: 1, Target: "raft", KnownBugs: s.KnownBugs, Options: options}
 	return s.writeJSON(filepath.Join(dir, history.File), testNote{0, history.Controller, "note", history.FTest, test})
 }
 
