@@ -88,6 +88,7 @@ func TestBadUsage(t *testing.T) {
 		"many keys":        {[]string{"run", "--keys", "2000000000"}, "the number of keys must be at least 1, and at most 1000000, got 2000000000"},
 		"no such workload": {[]string{"run", "--workload", "register,regster"}, `unknown workload "regster"`},
 		"two with holders": {[]string{"run", "--workload", "lock,election"}, "lock and election both start client processes"},
+		"fail fast on":     {[]string{"run", "--fail-fast-on", "liner"}, "--fail-fast-on: "},
 		"known bugs":       {[]string{"run", "--known-bugs", "ignore"}, "use tolerate or fail"},
 		"no signature":     {[]string{"run", "--expect", "finds:linear"}, `"linear" is not a signature`},
 		"twice":            {[]string{"run", "--target", "etcd@v3.6.16,v3.6.16"}, "names a version twice"},

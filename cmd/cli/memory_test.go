@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"path/filepath"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -16,19 +18,72 @@ func TestARepeatTakesOnlySeedLoadAndFaultsFromTheMemory(t *testing.T) {
 	a := app{Catalogue: Default()}
 	original, ok := a.describe([]string{"--target=etcd", "--seed=5"})
 	require.True(t, ok)
+	flagsOfServer := original.About.Options["target-flag"]
 	var finding record.Tracked
 	finding.Example.Settings = original.About.Options
 	for _, flag := range []string{"target", "program", "out", "target-flag", "hosts", "schedule"} {
 		finding.Example.Settings[flag] = "/stored"
 	}
 
-	run, err := a.repeatOf(finding, []string{"--target=etcd", "--seed=9", "--time-limit=5m"})
+	run, err := a.repeatOf(finding, t.TempDir(), []string{"--target=etcd", "--seed=9", "--time-limit=5m"})
 	require.NoError(t, err)
-	require.Equal(t, []string{"--target=etcd", "--seed=5", "--time-limit=30s"}, run.Args)
+	require.NotContains(t, fmt.Sprint(run.Reproducer.Args(""), run.Pin), "/stored")
+	repeated, ok := a.describe(run.Reproducer.Args(""))
+	require.True(t, ok)
+	require.EqualValues(t, 5, repeated.Seed)
+	require.Equal(t, original.TimeLimit, repeated.TimeLimit)
+	require.Equal(t, original.About.Nemesis, repeated.About.Nemesis)
+	require.Equal(t, flagsOfServer, repeated.About.Options["target-flag"], "the seed chooses them again")
 
 	finding.Example.Settings["nemesis"] = "kill --program=/stored"
-	_, err = a.repeatOf(finding, []string{"--target=etcd"})
-	require.Error(t, err)
+	run, err = a.repeatOf(finding, t.TempDir(), []string{"--target=etcd"})
+	require.NoError(t, err)
+	_, err = a.checkTry(run.Reproducer.Args(""))
+	require.ErrorContains(t, err, "nemesis")
+}
+
+func TestAReproducerInTheMemoryIsData(t *testing.T) {
+	t.Setenv("SUNDER_SECRET_TOKEN", "stored")
+	a := app{Catalogue: Default()}
+	dir := filepath.Dir(writeFile(t, reproducer.File, `
+finding: log/stored
+target: /stored/store.yaml
+workload: register
+seed: 5
+flags:
+  nodes: 3
+  time-limit: 7s
+  program: /stored
+  source: /stored
+  image: stored
+  bug: stored
+  hosts: /stored
+  attach: /stored
+  accept: /stored
+  ledger: /stored
+  schedule: /stored
+  server-config: /stored
+  target-flag: data-dir=/stored,token=${SUNDER_SECRET_TOKEN}
+schedule: {every: 2s, faults: [at 1s kill leader for 500ms]}
+`))
+	var finding record.Tracked
+	finding.Signature = "linear/stale-read"
+	finding.Example.Measured = true
+	tonight := []string{"--target=etcd@v3.6.16", "--target-flag=snapshot-count=77", "--nodes=5", "--nemesis=pause"}
+	run, err := a.repeatOf(finding, dir, tonight)
+	require.NoError(t, err)
+	r := run.Reproducer
+	require.NotContains(t, fmt.Sprint(r.Args(""), run.Pin), "stored")
+	require.Subset(t, r.Args(""), []string{"--target=etcd@v3.6.16", "--nodes=3", "--seed=5", "--time-limit=7s"})
+	require.Contains(t, r.Flags["target-flag"], "snapshot-count=77", "tonight's own flags count")
+	require.Len(t, r.Schedule.Faults, 1)
+	require.NoError(t, r.WithDraft(func(args []string) error {
+		_, err := a.checkTry(args)
+		return err
+	}))
+
+	_, err = a.repeatOf(finding, t.TempDir(), tonight)
+	require.ErrorContains(t, err, "its reproducer is lost")
 }
 
 func TestAFindingIsRepeatedByTheMostSimilarTestCase(t *testing.T) {
@@ -63,9 +118,9 @@ func TestARepeatHasTheRaceDetectorOfItsExample(t *testing.T) {
 	for want, findings := range map[string][]record.Tracked{"etcd@v3.6.16+race": {recorded, earlier}, "etcd@v3.6.16": {plain}} {
 		for _, finding := range findings {
 			finding.Example.Settings = map[string]string{"seed": "5"}
-			run, err := a.repeatOf(finding, []string{"--target=etcd@v3.6.16"})
+			run, err := a.repeatOf(finding, t.TempDir(), []string{"--target=etcd@v3.6.16"})
 			require.NoError(t, err)
-			test, _ := a.describe(run.Args)
+			test, _ := a.describe(run.Reproducer.Args(""))
 			require.Equal(t, want, test.About.Target)
 		}
 	}

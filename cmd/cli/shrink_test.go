@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
 // A violation that needs no faults and little load shrinks to a minimal run.
@@ -20,12 +22,13 @@ func TestShrink(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "shrunk")
 	code, stdout, stderr = typed(t, "shrink", dir, "-o", out, "--tries", "1")
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
-	require.Contains(t, stderr, "invalid in 1 of 1 tries: sunder run --bug=cas-unchecked")
 	command, said, _ := strings.Cut(stdout, "\n")
-	require.Contains(t, command, "--nodes=3")
-	require.Regexp(t, `--time-limit=[123]s`, command, "the violation comes at once, or, on a busy machine, a moment later")
-	require.Contains(t, command, "--seed=3")
-	require.Contains(t, said, "failed in 1 of 1 tries; their reports are in "+filepath.Join(out, "index.html"))
+	require.Subset(t, strings.Fields(command), []string{"--bug=cas-unchecked", "--nodes=3", "--seed=3"})
+	require.Contains(t, said, "sunder repeat "+filepath.Join(out, reproducer.File))
+	r, err := reproducer.Read(filepath.Join(out, reproducer.File))
+	require.NoError(t, err)
+	require.Positive(t, r.Rate.Hits)
+	require.FileExists(t, filepath.Join(out, bugreport.File))
 	require.FileExists(t, filepath.Join(out, "index.html"))
 
 	path := writeFile(t, "history.jsonl", staleJSONL)

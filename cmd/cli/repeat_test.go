@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// uncheckedCAS is the reproducer of a planted bug that shows at once.
+const uncheckedCAS = `
+finding: linear/lost-update
+seed: 3
+flags: {bug: cas-unchecked, nodes: 1, keys: 1, clients: 2, rate: 400, min-rate: 1, time-limit: 1s}
+rate: {hits: 5, tries: 5}
+`
+
+func TestRepeat(t *testing.T) {
+	t.Parallel()
+	const (
+		calm = "nemesis: none"
+		idle = `schedule: {faults: ["when behind:100000000 kill n1 for 100ms"]}`
+	)
+	for name, c := range map[string]struct {
+		faults, flags string
+		code          int
+		says          string
+	}{
+		"reproduced":     {calm, "--bisect", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
+		"not reproduced": {calm, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
+		"too few tries":  {calm, "--target raft --tries 1", child.Unknown, "raft: cannot tell: 1 clean run, but 5 are needed"},
+		"an idle step":   {idle, "--target raft --tries 1 --bisect", skipCommit, "acted in 0 of 1 round"},
+		"a step that the server cannot have": {
+			`schedule: {faults: ["at 100ms failpoint:crash:raft.step.1 n1 for 100ms"]}`, "--target raft --tries 1",
+			child.Unknown, "needs failpoints, which target raft does not have",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			args := []string{"repeat", writeFile(t, "r.yaml", uncheckedCAS+c.faults), "-o", t.TempDir()}
+			code, stdout, stderr := typed(t, append(args, strings.Fields(c.flags)...)...)
+			t.Log(stdout, stderr)
+			require.Equal(t, c.code, code)
+			require.Contains(t, strings.Join(strings.Fields(stdout), " "), c.says)
+			if code == child.Invalid {
+				require.FileExists(t, lastLine(stdout))
+			}
+		})
+	}
+}
+
+func TestRepeatRefusesBadInput(t *testing.T) {
+	for _, c := range []struct{ file, flags, says string }{
+		{"runs: []", "", `unknown field "runs"`},
+		{"seed: 1", "", "it names no finding"},
+		{"finding: liner/stale-read", "", "liner"},
+		{uncheckedCAS + "schedule: {faults: [at 1s drown for 1s]}", "", `line 6: fault 1`},
+		{uncheckedCAS, "--tries 0", "--tries must be at least 1"},
+		{uncheckedCAS, "--target etcd", "the reproducer is for raft"},
+		{uncheckedCAS, "--program=", "it is empty"},
+		{uncheckedCAS, "--bisect --target raft --target raft", "--bisect judges one server"},
+	} {
+		out := filepath.Join(t.TempDir(), "out")
+		args := append([]string{"repeat", writeFile(t, "r.yaml", c.file), "-o", out}, strings.Fields(c.flags)...)
+		code, _, stderr := typed(t, args...)
+		require.Equal(t, child.Usage, code, stderr)
+		require.Contains(t, strings.Join(strings.Fields(stderr), " "), c.says)
+		require.NoDirExists(t, out)
+	}
+	requireExit(t, child.Usage, "repeat", filepath.Join(t.TempDir(), "missing.yaml"))
+	requireExit(t, child.Usage, "repeat", recorded(t, "raft-valid"))
+}
+
+func TestOnlyTheNamedCheckerEndsTheLoad(t *testing.T) {
+	t.Parallel()
+	for checker, limit := range map[string]string{"linear": "1m", "leader": "2s"} {
+		t.Run(checker, func(t *testing.T) {
+			t.Parallel()
+			args := strings.Fields("run --profile fixed --bug cas-unchecked --nemesis none --nodes 1 --keys 1 --rate 400")
+			args = append(args, "--fail-fast-on", checker, "--time-limit", limit, "-o", t.TempDir())
+			dir := filepath.Dir(lastLine(requireExit(t, child.Invalid, args...)))
+			h, _, err := history.ReadDir(dir)
+			require.NoError(t, err)
+			run := reports.Run{History: h}
+			require.Equal(t, checker == "linear", run.Summarize().Had.FailedFast)
+		})
+	}
+}
