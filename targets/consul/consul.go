@@ -152,7 +152,7 @@ type Target struct {
 	users   sync.Map // the [aclUser]s that exist, by number
 	peers   sync.Map // the latest Raft configuration in each server's status, by node name
 	version string
-	env     []string       // the servers' environment
+	env     []string       // the servers' environment, which switches on planted bugs
 	limits  *tuning.Limits // may be nil
 	speed   speed.Factor
 	status  *http.Client

@@ -10,8 +10,18 @@ import (
 
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	return upstreamBugs, append([]string{t.version}, t.Others...)
+	bugs := upstreamBugs
+
+	// The signatures of regainedLeadership are those of any stale read, and no precondition describes its cause. Weaker
+	// reads and a planted bug are much likelier causes, so a run with either does not name it.
+	planted := len(t.env) > 0
+	if planted || t.Consistency != Consistent {
+		bugs = slices.DeleteFunc(slices.Clone(bugs), func(b target.UpstreamBug) bool { return b.Ref == regainedLeadership })
+	}
+	return bugs, append([]string{t.version}, t.Others...)
 }
+
+const regainedLeadership = "consul/regained-leadership"
 
 // lastSeen is the newest release that has shown the bugs below.
 const lastSeen = "v1.22.7"
@@ -44,5 +54,10 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 		Signatures: []string{
 			"lease/broken-lease/early-expiry-after-late-renewal", "lease/broken-lease/two-leases-after-late-renewal",
 		},
+	},
+	{
+		// It is not narrow: tolerating it would hide every other stale read.
+		Ref: regainedLeadership, About: "a server that regains leadership can answer consistent reads from old state",
+		LastSeen: lastSeen, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
 	},
 })

@@ -1,0 +1,51 @@
+package consul
+
+import (
+	"flag"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// knownBugsOf returns the bugs that a run with some planted bugs and a consistency mode knows of.
+func knownBugsOf(t *testing.T, c Consistency, planted ...string) []target.UpstreamBug {
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	create := Entry().New(flags)
+	require.NoError(t, flags.Set("consistency", string(c)))
+	created, err := create(target.Config{Version: DefaultVersion, Bugs: planted})
+	require.NoError(t, err)
+	consul := created.(*Target)
+	defer consul.Close()
+
+	bugs, _ := consul.UpstreamBugs()
+	return bugs
+}
+
+func explainsStaleReads(b target.UpstreamBug) bool { return b.Causes("linear/stale-read") }
+
+func TestRegainedLeadershipIsOnlyNamed(t *testing.T) {
+	bugs := knownBugsOf(t, "")
+	i := slices.IndexFunc(bugs, explainsStaleReads)
+	require.GreaterOrEqual(t, i, 0)
+
+	bug := bugs[i]
+	require.Equal(t, "consul/regained-leadership", bug.Name())
+	require.True(t, bug.Causes("linear/reverted-value"))
+	require.False(t, bug.Narrow, "a narrow bug is tolerated")
+	require.Empty(t, bug.Trigger, "a bug with a trigger is avoided")
+	require.Empty(t, bug.Symptom, "a symptom changes the signature of a finding")
+}
+
+func TestOtherStaleReadsAreNotRegainedLeadership(t *testing.T) {
+	others := slices.DeleteFunc(slices.Clone(knownBugsOf(t, Consistent)), explainsStaleReads)
+	require.Equal(t, others, knownBugsOf(t, Stale))
+	require.Equal(t, others, knownBugsOf(t, Default))
+	for _, planted := range Bugs() {
+		require.Equal(t, others, knownBugsOf(t, Consistent, planted.Name), planted.Name)
+	}
+
+	require.True(t, slices.ContainsFunc(Entry().KnownBugs, explainsStaleReads), "--known-bugs must still accept its ID")
+}
