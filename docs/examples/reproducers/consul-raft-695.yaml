@@ -1,0 +1,12 @@
+# Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
+version: 1
+about: A deposed leader stores a write in its successor's term, and its log diverges.
+finding: stored/diverged-log
+target: consul@v1.21.0
+workload: register
+nemesis: watch
+flags:
+  known-bugs: fail:hashicorp/raft#695
+  nodes: 3
+  speed: 5
+  time-limit: 5m
