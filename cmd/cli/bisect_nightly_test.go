@@ -67,6 +67,7 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 
 	args := strings.Fields("run --profile fixed --nodes 1 --clients 3 --rate 200 --min-rate 1 --time-limit 5s --seed 1")
 	args = append(args, "--nemesis", "kill=200ms/500ms", "--target", filepath.Join(tree, "store.yaml"), "-o", out)
+	args = append(args, "--recover-timeout", "3s") // the commit that crashes never recovers
 	red := filepath.Dir(lastLine(requireExit(t, child.Invalid, args...)))
 	t.Log(requireExit(t, child.Valid, "shrink", red, "-o", filepath.Join(out, "shrunk")))
 	file := filepath.Join(out, "shrunk", reproducer.File)
@@ -97,7 +98,10 @@ func TestAFailpointThatHasMovedIsNoFix(t *testing.T) {
 finding: linear/stale-read
 target: testdata/cached/store.yaml
 flags: {nodes: 1, clients: 3, rate: 200, min-rate: 1, time-limit: 4s}
-schedule: {every: 1s, faults: [at 200ms failpoint:crash:cached.cache.moved.1 n1 for 200ms]}
+schedule:
+  every: 1s
+  faults:
+    - at 200ms failpoint:crash:cached.cache.moved.1 n1 for 200ms
 rate: {hits: 5, tries: 5}
 `)
 	stdout := requireExit(t, skipCommit, "repeat", file, "--bisect", "-o", t.TempDir())

@@ -94,8 +94,10 @@ func TestFilesInDocs(t *testing.T) {
 		},
 	}
 	unused := maps.Clone(readers)
+	usersReproducer := strings.NewReplacer("bug/reproducer.yaml", writeFile(t, "r.yaml", uncheckedCAS))
 	for _, page := range sourceFiles(t, `\.md$`) {
 		for _, block := range codeBlocks(t, page, "(?:yaml|json)") {
+			block = usersReproducer.Replace(block)
 			for pattern, read := range readers {
 				if regexp.MustCompile(pattern).MatchString(block) {
 					require.NoError(t, read(writeFile(t, "example.yaml", block)), page)

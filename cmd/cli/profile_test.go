@@ -8,9 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
-	"github.com/sunder-dev/sunder/cmd/shrink"
 	"github.com/sunder-dev/sunder/harness/capability"
 )
 
@@ -55,7 +56,8 @@ func TestRecordedFlagsAreAccepted(t *testing.T) {
 		_, again := planned(t, words(strings.TrimPrefix(p.Test.About.Command, "sunder run "))...)
 		options["profile"], again["profile"] = "", ""
 		require.Equal(t, options, again)
-		shrunk := shrink.Command(app{Catalogue: Default()}.changed(options))
+		seeded := reproducer.Reproducer{}.With(app{Catalogue: Default()}.changed(options))
+		shrunk := child.CommandLine(seeded.RunFlags("").Args())
 		_, again = planned(t, words(strings.TrimPrefix(shrunk, "sunder run "))...)
 		again["profile"] = ""
 		require.Equal(t, options, again, shrunk)

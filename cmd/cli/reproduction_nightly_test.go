@@ -20,7 +20,7 @@ var reproducedBugs = flag.String("reproduction.bugs", "", "planted bugs for Benc
 // BenchmarkReproduction searches for each bug until the first finding, and reports how often the command that the
 // search ends with shows that finding again.
 func BenchmarkReproduction(b *testing.B) {
-	const budget, patience = 9 * time.Minute, 2 * time.Minute // a third of the budget is for replays
+	const budget, patience = 9 * time.Minute, 2 * time.Minute // a third of the budget is for shrinking
 	a := app{Catalogue: Default()}
 	for _, bug := range a.targets().Bugs() {
 		if !strings.Contains(","+*reproducedBugs+",", ","+bug.Name+",") {
