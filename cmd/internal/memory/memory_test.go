@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -41,6 +42,8 @@ type nightly struct {
 	// shrinker makes reproducers, if it has a budget. tries has the arguments of the last night's tries and repeats.
 	shrinker reproducer.Shrinker
 	tries    [][]string
+	// budget is the time for both. The default is an hour.
+	budget time.Duration
 }
 
 func newNightly(t *testing.T) *nightly {
@@ -81,7 +84,7 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	runner := record.Runner{Jobs: 1, Args: func(int) []string { return nil }, AtMost: func(int) time.Duration { return time.Hour }}
 	err = runner.Run(n.Context(), d, plan)
 	if err == nil && n.repeat != nil {
-		repeater := record.Repeater{Budget: time.Hour, Shrinker: n.shrinker}
+		repeater := record.Repeater{Budget: cmp.Or(n.budget, time.Hour), Shrinker: n.shrinker}
 		repeater.Plan = func(t record.Tracked, dir string) (record.RepeatRun, error) {
 			require.NotEqual(n, reports.Passed, d.Result().Worst(), "a repeat may still fail")
 			run, err := recordtest.Plan(t, dir)
@@ -194,6 +197,20 @@ func TestAFindingThatDoesNotReproduceIsShrunkOnce(t *testing.T) {
 
 	n.night(valid)
 	require.Len(t, n.tries, reproducer.MostInconclusive)
+}
+
+func TestShrinkingLeavesTimeForOtherReproducers(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.night(bugA)
+
+	n.budget = 119 * time.Second // half of it is too little to shrink
+	n.repeat = &valid
+	result := n.night(recordtest.Run{Signatures: []string{"log/panic/f"}})
+	require.Equal(t, reports.StateClosed, result.Tracked[0].State)
+	require.True(t, result.Tracked[1].Example.Shrunk, "it gets the rest of the time")
+	require.Contains(t, n.tries[1], "--nodes=3", "the reproducer runs before the other finding is shrunk")
 }
 
 func TestTheMergeKeepsTheReproducerOfAShard(t *testing.T) {

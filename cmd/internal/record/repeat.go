@@ -66,13 +66,17 @@ func (r Repeater) Run(ctx context.Context, d *Dir) error {
 	grace := r.Grace
 	all := map[string]turns{}
 	for ctx.Err() == nil {
-		t, signatures := nextRepeat(d.Result().Tracked, d.Job().series(), all)
+		findings := d.Result().Tracked
+		t, signatures := nextRepeat(findings, d.Job().series(), all)
 		if signatures == nil {
 			break
 		}
 		own := all[t.Example.ID]
 		dir := filepath.Join(d.Path, cmp.Or(t.Dir, filepath.Join(d.Record().Background.Evidence, t.Example.ID)))
 		toShrink := min(time.Until(deadline), r.Shrinker.Budget)
+		if slices.ContainsFunc(findings, mayBeFixed) { // leave time for the repeats that would close it
+			toShrink = min(toShrink, time.Until(deadline)/2)
+		}
 
 		var obstacle error
 		switch run, err := r.Plan(t, dir); {
@@ -105,6 +109,11 @@ func (r Repeater) Run(ctx context.Context, d *Dir) error {
 		}
 	}
 	return nil
+}
+
+// mayBeFixed reports whether an open finding has a reproducer, and has not shown tonight.
+func mayBeFixed(t Tracked) bool {
+	return t.Example.Measured && t.State != reports.StateClosed && t.HitsTonight == 0
 }
 
 // add counts a repeat, and returns an error if there should be no more.
