@@ -55,7 +55,7 @@ func TestThePartsOfASentence(t *testing.T) {
 }
 
 func TestTheScheduleOfAReproducer(t *testing.T) {
-	s, err := Default().ParseSchedule([]byte("finding: log/a\nseed: 1\nschedule: {every: 3s, faults: [at 1s kill for 1s]}"))
+	s, err := Default().ParseSchedule([]byte("finding: log/a\nschedule: {every: 3s, faults: [at 1s kill for 1s]}"))
 	require.NoError(t, err)
 	require.True(t, s.Required)
 	require.Equal(t, fault.Duration(3*time.Second), s.Every)

@@ -111,7 +111,8 @@ func (r runSpec) history(t *testing.T) *history.History {
 	say(history.FPhase, history.PhaseLoad)
 	for id, f := range r.faults {
 		second(r.perSecond/2, r.perSecond/2)
-		nemesis(history.Invoke, f.f, fmt.Sprintf(`{"id":%d,"fault":%s,"randomized":%t,"step":%d}`, id, f.what, f.random, f.step), "")
+		invoke := fmt.Sprintf(`{"id":%d,"fault":%s,"randomized":%t,"step":%d}`, id, f.what, f.random, f.step)
+		nemesis(history.Invoke, f.f, invoke, "")
 		now++
 		if f.confirmed {
 			nemesis(history.OK, f.f, fmt.Sprintf(`{"id":%d,"evidence":{"it":"acts"},"lesser":%q}`, id, f.lesser), "")

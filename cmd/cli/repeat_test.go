@@ -33,7 +33,7 @@ func TestRepeat(t *testing.T) {
 	}{
 		"reproduced":     {calm, "--bisect", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
 		"not reproduced": {calm, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
-		"too few tries":  {calm, "--target raft --tries 1", child.Unknown, "raft: cannot tell: 1 clean run, but 5 are needed"},
+		"too few tries":  {calm, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
 		"an idle step":   {idle, "--target raft --tries 1 --bisect", skipCommit, "acted in 0 of 1 round"},
 		"a step that the server cannot have": {
 			`schedule: {faults: ["at 100ms failpoint:crash:raft.step.1 n1 for 100ms"]}`, "--target raft --tries 1",

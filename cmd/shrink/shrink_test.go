@@ -76,7 +76,8 @@ func TestShrinkReturnsFlagsThatTryAccepts(t *testing.T) {
 	flags := map[string]string{"nemesis": "pause+kill", "nodes": "5", "profile": "fixed", "seed": "3", "time-limit": "5m"}
 	smallest, err := s.Shrink(t.Context(), flags, 0)
 	require.NoError(t, err)
-	require.Equal(t, "sunder run --nemesis=kill --nodes=3 --profile=fixed --seed=3 --time-limit=1m0s", Command(smallest.Flags))
+	const want = "sunder run --nemesis=kill --nodes=3 --profile=fixed --seed=3 --time-limit=1m0s"
+	require.Equal(t, want, Command(smallest.Flags))
 	require.Equal(t, "5 of 5 tries", smallest.String())
 	require.Equal(t, "5", flags["nodes"], "the caller's map is not changed")
 	require.FileExists(t, filepath.Join(s.Out, reports.IndexFile))
