@@ -115,8 +115,8 @@ func (f *shrinkFlags) print(w io.Writer, r reproducer.Result) {
 	for _, part := range r.Necessary {
 		out.Item("Necessary: ", part+".")
 	}
-	if len(r.Untried) > 0 {
-		out.Item("Not tried without: ", strings.Join(r.Untried, ", ")+".")
+	if len(r.Doubtful) > 0 {
+		out.Item("Perhaps not necessary: ", strings.Join(r.Doubtful, ", ")+".")
 	}
 	fmt.Fprintln(w, "report of a try:", filepath.Join(r.Hit.Dir, reports.HTMLFile))
 	fmt.Fprintln(w, "for maintainers:", filepath.Join(f.out, bugreport.File))

@@ -121,7 +121,7 @@ func (a *Answer) conclude(rate Rate, last Try) {
 	case rate.Hits == 0:
 		a.Why = clean + ", but it is not known how often it shows where the bug is; 'sunder shrink' raises and measures that"
 	case !rate.rulesOut(a.Clean):
-		a.Why = fmt.Sprintf("%s, but %d are needed, because it showed in only %s", clean, rate.Needed(), rate)
+		a.Why = fmt.Sprintf("%s, but %d are needed after hits in %s", clean, rate.Needed(), rate)
 	default:
 		a.Verdict = NotReproduced
 		a.Why = fmt.Sprintf("%s, against hits in %s; the chance that this is luck is %.2g %%", clean, rate, 100*a.Luck)

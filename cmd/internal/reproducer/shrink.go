@@ -56,8 +56,8 @@ type Result struct {
 	Reproducer
 	// Hit is a try of it that has shown the finding. It is zero if nothing has reproduced that.
 	Hit Try
-	// Untried names the parts that may not be needed, but for whose removal no time was left.
-	Untried []string
+	// Doubtful names the parts that remain, although no try has shown that they are necessary.
+	Doubtful []string
 	// Made counts all tries.
 	Made int
 
@@ -104,13 +104,16 @@ func (t *tally) meanTime() time.Duration { return t.exposure / time.Duration(t.h
 // shrinking is the state of [Shrinker.Shrink].
 type shrinking struct {
 	*Shrinker
-	base Reproducer
+	base     Reproducer
+	deadline time.Time
 	// tallies are by the key of a candidate, and without by the id of a reduction.
 	tallies, without map[string]*tally
 	// best has a hit if found is set.
 	best  candidate
 	found bool
-	made  int
+	// earlier adds up the candidates from which it was reduced.
+	earlier tally
+	made    int
 	// trouble is the error of the last try, as long as none has reached a verdict.
 	trouble string
 }
@@ -118,7 +121,7 @@ type shrinking struct {
 // Shrink returns the best reproducer that it has found, even with an error. seeded repeats the run, which may be nil.
 func (s *Shrinker) Shrink(ctx context.Context, seeded Reproducer, run *Run) (Result, error) {
 	st := &shrinking{Shrinker: s, base: seeded, tallies: map[string]*tally{}, without: map[string]*tally{}}
-	deadline := time.Now().Add(s.Budget)
+	st.deadline = time.Now().Add(s.Budget)
 	until := func(end time.Time, phase func(context.Context) error) error {
 		limited, cancel := context.WithDeadline(ctx, end)
 		defer cancel()
@@ -128,7 +131,7 @@ func (s *Shrinker) Shrink(ctx context.Context, seeded Reproducer, run *Run) (Res
 		return ctx.Err()
 	}
 
-	err := until(deadline, func(ctx context.Context) error { return st.raise(ctx, cmp.Or(run, &Run{})) })
+	err := until(st.deadline, func(ctx context.Context) error { return st.raise(ctx, cmp.Or(run, &Run{})) })
 	if !st.found {
 		if err == nil && st.trouble != "" {
 			err = fmt.Errorf("%w: %s", ErrNoVerdict, st.trouble)
@@ -136,12 +139,12 @@ func (s *Shrinker) Shrink(ctx context.Context, seeded Reproducer, run *Run) (Res
 		return Result{Reproducer: seeded, Made: st.made}, err
 	}
 	if err == nil {
-		err = until(deadline.Add(-min(st.timeToMeasure(), s.Budget/2)), st.reduce)
+		err = until(st.measureAt(), st.reduce)
 	}
 
 	result := st.result()
 	if err == nil {
-		err = until(deadline, func(ctx context.Context) error { return st.measure(ctx, &result) })
+		err = until(st.deadline, func(ctx context.Context) error { return st.measure(ctx, &result) })
 	}
 	return result, errors.Join(err, st.releaseAllBut(result.Hit))
 }
@@ -196,6 +199,9 @@ func (s *shrinking) try(ctx context.Context, c candidate, limit time.Duration) (
 	}
 	err = cmp.Or(err, s.release(t.hit))
 	t.hits++
+	if seenAtEnd := !try.cut && run.elapsed+time.Second >= try.load; seenAtEnd { // it arose at some earlier time
+		run.elapsed /= 2
+	}
 	t.exposure += max(run.elapsed, time.Second)
 	t.hit = try
 	t.run = run
@@ -256,11 +262,10 @@ func (s *shrinking) withWorkloads(c candidate, workloads string) candidate {
 	return c
 }
 
-// raise looks for a candidate that shows the finding soon. Once any has shown it, it stops at half of the budget.
+// raise looks for a candidate that shows the finding soon. Once any has shown it, it leaves time for the rest.
 func (s *shrinking) raise(ctx context.Context, run *Run) error {
-	half := time.Now().Add(s.Budget / 2)
 	pool := s.starts(run)
-	for !s.found || time.Now().Before(half) {
+	for !s.found || time.Now().Before(s.measureAt().Add(-s.Budget/10)) {
 		c, ok := s.mostPromising(pool)
 		if !ok {
 			return nil
@@ -286,13 +291,10 @@ func (s *shrinking) raise(ctx context.Context, run *Run) error {
 
 // around returns the candidates that a first hit suggests, the most promising first.
 func (s *shrinking) around(c candidate) []candidate {
-	switch {
-	case s.attached():
+	if s.attached() {
 		return nil
-	case len(c.round.steps) > 0:
-		return c.variants()
 	}
-	return append(s.windowsOfHit(c), c.denser())
+	return append(s.windowsOfHit(c), c.variants()...)
 }
 
 // windowsOfHit returns the first windows of the last hit of a candidate that have fewer steps than it has.
@@ -308,12 +310,13 @@ func (s *shrinking) windowsOfHit(c candidate) (all []candidate) {
 }
 
 // mostPromising returns the candidate with the highest estimated rate that has tries left. The estimate begins at one
-// hit in ten seconds, and at less for the later ones.
+// hit in ten seconds or two rounds, and at less for the later ones.
 func (s *shrinking) mostPromising(pool []candidate) (best candidate, ok bool) {
-	const prior, halving = 10 * time.Second, 8
+	const halving = 8
 	highest := 0.0
 	for i, c := range pool {
 		t := s.tallyOf(c)
+		prior := max(10*time.Second, c.round.shortestLoad(2))
 		rate := (float64(t.hits) + halving/float64(halving+i)) / (t.exposure + prior).Seconds()
 		if t.tries < s.Tries && rate > highest {
 			best = c
@@ -392,7 +395,7 @@ func (s *shrinking) reduce(ctx context.Context) error {
 
 // tryWithout tries a reduction until it misses, or becomes the best candidate.
 func (s *shrinking) tryWithout(ctx context.Context, r reduction) error {
-	meanTime := s.tallyOf(s.best).meanTime()
+	meanTime := s.meanTime()
 	limit := max(leastLoad, 3*meanTime, r.round.shortestLoad(2))
 	if s.without[r.id] == nil {
 		s.without[r.id] = &tally{}
@@ -414,27 +417,37 @@ func (s *shrinking) tryWithout(ctx context.Context, r reduction) error {
 		record.hits++
 	}
 	delete(s.without, r.id)
+	s.earlier.hits += s.tallyOf(s.best).hits
+	s.earlier.exposure += s.tallyOf(s.best).exposure
 	return errors.Join(s.adopt(r.candidate), s.releaseAllBut(s.tallyOf(s.best).hit))
+}
+
+// meanTime estimates the best candidate's mean time to the violation. It was chosen for its quick hits, so its own mean
+// counts only if that is longer than the one over all its ancestors too.
+func (s *shrinking) meanTime() time.Duration {
+	t := s.tallyOf(s.best)
+	all := tally{hits: t.hits + s.earlier.hits, exposure: t.exposure + s.earlier.exposure}
+	return max(t.meanTime(), all.meanTime())
 }
 
 // finalLoad returns the time limit of the result. If a hit ends the load, a long one costs only the tries that miss.
 func (s *shrinking) finalLoad() time.Duration {
-	t := s.tallyOf(s.best)
-	load := 3 * t.meanTime()
-	if t.hit.cut {
-		load = 10 * t.meanTime()
+	hit := s.tallyOf(s.best).hit
+	load := 3 * s.meanTime()
+	if hit.cut {
+		load = 15 * s.meanTime()
 	}
-	return max(min(max(load, leastLoad), s.mostLoad()), t.hit.load.Truncate(time.Second))
+	return max(min(max(load, leastLoad), s.mostLoad()), hit.load.Truncate(time.Second))
 }
 
-// timeToMeasure estimates the time for the fresh tries, if one of them misses.
-func (s *shrinking) timeToMeasure() time.Duration {
-	t := s.tallyOf(s.best)
-	load := s.finalLoad()
-	if t.hit.cut {
-		load = 2 * t.meanTime()
+// measureAt returns when the fresh tries must begin. They may take up to three quarters of the budget.
+func (s *shrinking) measureAt() time.Time {
+	hit := s.tallyOf(s.best).hit
+	load := freshTries * s.finalLoad()
+	if hit.cut { // one of them may miss
+		load = min(load, freshTries*2*s.meanTime()+s.finalLoad())
 	}
-	return freshTries*(t.hit.took-t.hit.load+load) + s.finalLoad()
+	return s.deadline.Add(-min(load+freshTries*(hit.took-hit.load), s.Budget*3/4))
 }
 
 // result returns the best candidate, without a rate.
@@ -446,11 +459,10 @@ func (s *shrinking) result() Result {
 	for _, smaller := range s.reductions() {
 		switch record := cmp.Or(s.without[smaller.id], &tally{}); {
 		case smaller.part == "":
-		case record.tries == record.hits:
-			r.Untried = append(r.Untried, smaller.part)
-		case record.judged > record.hits:
-			without := Rate{Hits: record.hits, Tries: record.judged}
-			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, without))
+		case record.hits > 0 || record.tries == 0:
+			r.Doubtful = append(r.Doubtful, smaller.part)
+		case record.judged > 0:
+			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, Rate{Tries: record.judged}))
 		}
 	}
 	return r

@@ -239,7 +239,7 @@ func TestShrinkKeepsWhatIsNecessary(t *testing.T) {
 		"step 2 (compact); without, it showed in 0 of 2 tries",
 		"--target-flag b; without, it showed in 0 of 2 tries",
 	}, r.Necessary)
-	require.Empty(t, r.Untried)
+	require.Empty(t, r.Doubtful)
 }
 
 func TestShrinkKeepsItsBudget(t *testing.T) {
@@ -248,7 +248,7 @@ func TestShrinkKeepsItsBudget(t *testing.T) {
 	require.NoError(t, err)
 	require.LessOrEqual(t, took, s.Budget)
 	require.Equal(t, Rate{Hits: 5, Tries: 5}, r.Rate)
-	require.Contains(t, r.Untried, "--tls")
+	require.Contains(t, r.Doubtful, "--tls")
 
 	r, took, err = shrinkInBubble(t, s, time.Hour, func(Flags, []string) time.Duration { return 0 })
 	require.NoError(t, err)
