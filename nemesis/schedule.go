@@ -52,7 +52,8 @@ func (all Families) ReadSchedule(path string) (*fault.Schedule, error) {
 //	after 1s when write-acknowledged/300ms pause n1,n3 for 2s while n1 leads
 //
 // A sentence has a time, a trigger or both, a fault (a family, a variant, or "family:variant"), an optional target
-// selector or list of nodes, a duration, and optionally the node that stands for the leader.
+// selector or list of nodes, and a duration. It may go on with "or until" a trigger, and with the node that stands for
+// the leader.
 //
 // The text may also be a reproducer, whose field "schedule" is then read.
 func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
@@ -165,9 +166,9 @@ func strictly(text []byte, into any) error {
 	return d.Decode(into)
 }
 
-// sentence matches "at 5s when leader-elected kill n1 for 3s while n1 leads".
+// sentence matches "at 5s when leader-elected kill n1 for 3s or until role-changed while n1 leads".
 var sentence = regexp.MustCompile(
-	`^(?:(at|after) (\S+) )?(?:when (\S+) )?(\S+)(?: (\S+))? for (\S+)(?: while (\S+) leads)?$`)
+	`^(?:(at|after) (\S+) )?(?:when (\S+) )?(\S+)(?: (\S+))? for (\S+)(?: or until (\S+))?(?: while (\S+) leads)?$`)
 
 func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	bad := func(err error) (fault.Scheduled, error) { return s, fmt.Errorf("%q: %w", text, err) }
@@ -179,18 +180,17 @@ func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	if parts == nil || parts[1]+parts[3] == "" {
 		return bad(errors.New(`a fault is written like "at 5s isolate leader for 3s" or "when leader-elected kill for 1s"`))
 	}
-	at, trigger, what, sel, hold := parts[2], parts[3], parts[4], parts[5], parts[6]
+	at, what, sel, hold := parts[2], parts[4], parts[5], parts[6]
 
-	s = fault.Scheduled{Lane: "schedule", Relative: parts[1] == "after", Leader: parts[7]}
+	s = fault.Scheduled{Lane: "schedule", Relative: parts[1] == "after", Leader: parts[8]}
 	if err := cmp.Or(s.At.UnmarshalText([]byte(cmp.Or(at, "0s"))), s.For.UnmarshalText([]byte(hold))); err != nil {
 		return bad(err)
 	}
-	if trigger != "" {
-		t, err := fault.ParseTrigger(trigger)
-		if err != nil {
-			return bad(err)
-		}
-		s.When = &t
+	if s.When, err = optionalTrigger(parts[3]); err != nil {
+		return bad(err)
+	}
+	if s.Until, err = optionalTrigger(parts[7]); err != nil {
+		return bad(err)
 	}
 	pick, err := all.Pick(what, sel)
 	if err != nil {
@@ -198,6 +198,14 @@ func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	}
 	s.Pick = &pick
 	return s, nil
+}
+
+func optionalTrigger(text string) (*fault.Trigger, error) {
+	if text == "" {
+		return nil, nil
+	}
+	t, err := fault.ParseTrigger(text)
+	return &t, err
 }
 
 // Pick returns the fault stream for what, which is a family, a variant or "family:variant". The argument sel is a

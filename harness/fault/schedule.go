@@ -47,6 +47,8 @@ type Scheduled struct {
 	When *Trigger `json:"when,omitempty"`
 	// For is how long the fault is held.
 	For Duration `json:"for"`
+	// Until is an optional trigger that ends the fault sooner.
+	Until *Trigger `json:"until,omitempty"`
 	// Leader is the node that Fault assumes to lead, if any. If another node leads when the fault is due, the two swap
 	// their names in this fault and in all later ones that have a Leader. They do not swap while an active fault treats
 	// them differently.

@@ -142,7 +142,11 @@ func (i issue) Part(name string) (string, error) {
 
 // Describe is [Step] with its time, and the files and lines of the failpoints that the run has recorded.
 func (i issue) Describe(s fault.Scheduled) string {
-	return fmt.Sprintf("%s: %s.", start(s), describe(i.Test.Target, s, i.Faults))
+	line := fmt.Sprintf("%s: %s.", start(s), describe(i.Test.Target, s, i.Faults))
+	if s.Until != nil {
+		line += " End this " + start(fault.Scheduled{When: s.Until}) + ", if that is sooner."
+	}
+	return line
 }
 
 // maxStack limits the lines that are quoted from the start of a crash.

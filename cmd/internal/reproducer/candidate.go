@@ -57,6 +57,17 @@ func (c candidate) String() string {
 
 func (c candidate) workloads() string { return cmp.Or(c.flags["workload"], "register") }
 
+// isRandom reports whether a nemesis chooses its faults.
+func (c candidate) isRandom() bool { return len(c.round.steps) == 0 && c.flags["nemesis"] != "none" }
+
+// firstLoad returns the time limit of its first try: a few rounds, or a little more than the run needed.
+func (c candidate) firstLoad(run *Run) time.Duration {
+	if c.isRandom() {
+		return run.elapsed + leastLoad
+	}
+	return max(leastLoad, min(c.round.shortestLoad(4), soon), c.round.shortestLoad(2))
+}
+
 func (c candidate) withRound(r round) candidate { return candidate{c.flags, r} }
 
 func (c candidate) withoutFaults() candidate {
@@ -123,10 +134,10 @@ func (c candidate) fewerSteps() (all []reduction) {
 
 // fewerFamilies is [candidate.fewerSteps] for random faults.
 func (c candidate) fewerFamilies() (all []reduction) {
-	expression := c.flags["nemesis"]
-	if expression == "none" {
+	if !c.isRandom() {
 		return nil
 	}
+	expression := c.flags["nemesis"]
 	all = []reduction{{candidate: c.withoutFaults(), id: "faults", part: "the faults"}}
 	expression = cmp.Or(nemesis.Lists()[expression], expression)
 	joint := "+"

@@ -77,6 +77,9 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 		s.For = min(s.For, fault.Duration(max(violation-f.InForce, 0)+overrun))
 		s.Leader = leaderAt(elections, f.Began)
 		s.When = eventBefore(notes, elections, previous, f.Began)
+		if f.Healing <= violation {
+			s.Until = electionBefore(elections, f.Began, f.Healing)
+		}
 		if f.Healed != history.Never {
 			s.overhead = f.InForce - f.Began + f.Healed - f.Healing
 		}
@@ -116,15 +119,23 @@ func leaderAt(elections []history.Said[history.Claim], at time.Duration) (leader
 	return leader
 }
 
+// electionBefore returns the trigger that fires at the end of a period, counted from its first election, or nil.
+func electionBefore(elections []history.Said[history.Claim], from, to time.Duration) *fault.Trigger {
+	for _, c := range elections {
+		if from < c.At && c.At <= to {
+			return &fault.Trigger{Event: fault.LeaderElected, After: to - c.At}
+		}
+	}
+	return nil
+}
+
 // eventBefore returns the trigger that fires as long after an event as a fault began after it, or nil. That is the
 // first election since the previous fault, or else a step of the protocol to which the fault seems to react.
 func eventBefore(
 	notes *history.Notes, elections []history.Said[history.Claim], previous, began time.Duration,
 ) *fault.Trigger {
-	for _, c := range elections {
-		if previous < c.At && c.At <= began {
-			return &fault.Trigger{Event: fault.LeaderElected, After: began - c.At}
-		}
+	if election := electionBefore(elections, previous, began); election != nil {
+		return election
 	}
 
 	const reaction = 30 * time.Millisecond
@@ -260,14 +271,22 @@ func (r round) retime(change func(gap time.Duration) time.Duration) round {
 	for i, s := range r.steps {
 		r.steps[i].At = moved[s.At]
 		r.steps[i].For = moved[s.end()] - moved[s.At]
-		if s.When != nil {
-			r.steps[i].When = new(*s.When)
-			r.steps[i].When.After = change(s.When.After)
-		}
+		r.steps[i].When = delayed(s.When, change)
+		r.steps[i].Until = delayed(s.Until, change)
 	}
 	r.lead = change(r.lead)
 	r.rest = change(r.rest)
 	return r
+}
+
+// delayed returns a trigger, which may be nil, with its delay changed and rounded.
+func delayed(t *fault.Trigger, change func(time.Duration) time.Duration) *fault.Trigger {
+	if t == nil {
+		return nil
+	}
+	changed := *t
+	changed.After = change(t.After).Round(time.Millisecond)
+	return &changed
 }
 
 func (r round) stretch(factor float64) round {
@@ -287,13 +306,17 @@ func (r round) schedule() (steps []fault.Scheduled, every time.Duration) {
 		switch {
 		case s.When != nil && i > 0 && !r.timed: // the cause of the first step's event is not in the round
 			waits = true
-			f.When = &fault.Trigger{Event: s.When.Event, What: s.When.What, After: s.When.After.Round(time.Millisecond)}
+			f.When = s.When
 		case waits:
 			f.At = rounded(time.Duration(s.At - r.steps[i-1].At))
 		default:
 			f.At = rounded(r.lead + time.Duration(s.At-r.steps[0].At))
 		}
 		f.Relative = waits
+		if s.Until != nil && !r.timed {
+			f.Until = s.Until
+			f.For += rounded(r.lead / 2)
+		}
 		steps = append(steps, f)
 	}
 
@@ -301,7 +324,7 @@ func (r round) schedule() (steps []fault.Scheduled, every time.Duration) {
 		return steps, 0
 	}
 	rest := r.rest
-	if waits { // the events may come later than they did
+	if waits || slices.ContainsFunc(steps, func(f fault.Scheduled) bool { return f.Until != nil }) { // events may be late
 		rest = max(rest, r.lead)
 	}
 	return steps, (r.length() + rest + leastHold + unit).Truncate(unit)

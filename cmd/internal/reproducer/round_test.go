@@ -104,6 +104,20 @@ func TestStepsFollowRolesAndEvents(t *testing.T) {
 		scheduleOf(t, r.stretch(2)))
 }
 
+func TestAFaultLastsUntilTheElectionThatEndedIt(t *testing.T) {
+	h := newRecording(t)
+	h.At = time.Second
+	h.Fault(0, "kill", `{"family":"kill","nodes":["n4"],"deeds":[{"deed":"kill","nodes":["n4"]}]}`, history.OK, "")
+	h.elect(1400, "n2", 2)
+	h.At += 5 * time.Millisecond
+	h.Heal(0)
+
+	r := roundOf(&h.History, 1500*time.Millisecond, nil)
+	require.Equal(t, []string{"every: 2.5s", "at 1s kill leader for 905ms or until leader-elected/5ms"}, scheduleOf(t, r))
+	r.timed = true
+	require.Equal(t, []string{"every: 1.6s", "at 1s kill leader for 405ms"}, scheduleOf(t, r))
+}
+
 func TestStepsKeepTheirFailpoints(t *testing.T) {
 	h := newRecording(t)
 	h.fault(1000, 100, "failpoint:crash",

@@ -65,6 +65,9 @@ func (r round) sentence(f fault.Scheduled, whom string) string {
 		words = append(words, "when", f.When.String())
 	}
 	words = append(words, what, whom, "for", time.Duration(f.For).String())
+	if f.Until != nil {
+		words = append(words, "or until", f.Until.String())
+	}
 	if f.Leader != "" && whom != r.role(f) {
 		words = append(words, fmt.Sprintf("while %s leads", f.Leader))
 	}

@@ -266,16 +266,12 @@ func (s *shrinking) withWorkloads(c candidate, workloads string) candidate {
 func (s *shrinking) raise(ctx context.Context, run *Run) error {
 	pool := s.starts(run)
 	for !s.found || time.Now().Before(s.measureAt().Add(-s.Budget/10)) {
-		c, ok := s.mostPromising(pool)
+		c, ok := s.mostPromising(pool, run)
 		if !ok {
 			return nil
 		}
 		t := s.tallyOf(c)
-		limit := max(leastLoad, min(c.round.shortestLoad(4), soon), c.round.shortestLoad(2), t.exposure)
-		if len(c.round.steps) == 0 && c.flags["nemesis"] != "none" {
-			limit = max(limit, run.elapsed+leastLoad/2)
-		}
-		try, err := s.try(ctx, c, limit)
+		try, err := s.try(ctx, c, max(c.firstLoad(run), t.exposure))
 		if try.Hit != "" && t.hits == 1 {
 			pool = slices.Concat(s.around(c), pool)
 		}
@@ -310,13 +306,13 @@ func (s *shrinking) windowsOfHit(c candidate) (all []candidate) {
 }
 
 // mostPromising returns the candidate with the highest estimated rate that has tries left. The estimate begins at one
-// hit in ten seconds or two rounds, and at less for the later ones.
-func (s *shrinking) mostPromising(pool []candidate) (best candidate, ok bool) {
+// hit in its first try, and at less for the later ones.
+func (s *shrinking) mostPromising(pool []candidate, run *Run) (best candidate, ok bool) {
 	const halving = 8
 	highest := 0.0
 	for i, c := range pool {
 		t := s.tallyOf(c)
-		prior := max(10*time.Second, c.round.shortestLoad(2))
+		prior := max(soon, c.firstLoad(run))
 		rate := (float64(t.hits) + halving/float64(halving+i)) / (t.exposure + prior).Seconds()
 		if t.tries < s.Tries && rate > highest {
 			best = c
@@ -358,7 +354,7 @@ func (s *shrinking) reductions() (all []reduction) {
 			all = append(all, reduction{candidate: focused, id: "workloads"})
 		}
 	}
-	if len(c.round.steps) > fewSteps || len(c.round.steps) == 0 && c.flags["nemesis"] != "none" {
+	if len(c.round.steps) > fewSteps || c.isRandom() {
 		for i, w := range s.windowsOfHit(c) {
 			all = append(all, reduction{candidate: w, id: fmt.Sprint("window ", i, " of ", len(c.round.steps))})
 		}
@@ -440,14 +436,16 @@ func (s *shrinking) finalLoad() time.Duration {
 	return max(min(max(load, leastLoad), s.mostLoad()), hit.load.Truncate(time.Second))
 }
 
-// measureAt returns when the fresh tries must begin. They may take up to three quarters of the budget.
+// measureAt returns when the fresh tries must begin. If a hit ends the load, a better candidate makes them shorter, so
+// they get less of the budget.
 func (s *shrinking) measureAt() time.Time {
 	hit := s.tallyOf(s.best).hit
-	load := freshTries * s.finalLoad()
+	load, most := freshTries*s.finalLoad(), s.Budget*3/4
 	if hit.cut { // one of them may miss
 		load = min(load, freshTries*2*s.meanTime()+s.finalLoad())
+		most = s.Budget / 2
 	}
-	return s.deadline.Add(-min(load+freshTries*(hit.took-hit.load), s.Budget*3/4))
+	return s.deadline.Add(-min(load+freshTries*(hit.took-hit.load), most))
 }
 
 // result returns the best candidate, without a rate.

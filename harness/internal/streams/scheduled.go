@@ -71,16 +71,21 @@ func (d scheduledDriver) run(ctx, whole context.Context) {
 		defer end()
 		defer s.healRemaining()
 	}
+	before := s.env.Events.Snapshot()
 	s.inject(ctx, s.faults.open(planned.Lane, *f), d.kinds)
 
-	held, cancel := context.WithCancel(whole)
+	held, cancel := context.WithTimeout(whole, time.Duration(planned.For))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
 		if s.env.FailedFast() {
 			cancel()
 		}
 	})()
-	wait.Sleep(held, time.Duration(planned.For))
+	if planned.Until == nil {
+		<-held.Done()
+	} else {
+		s.env.Events.Await(held, before, *planned.Until)
+	}
 }
 
 // await returns the fault when it is due, or the reason why it never was.
