@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -208,7 +209,7 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 		}
 	}
 	return nil, fmt.Errorf("the server has no %s named %q; its own failpoints are %s", kind, t.Point,
-		strings.Join(known, ", "))
+		cmp.Or(strings.Join(known, ", "), "none"))
 }
 
 // byAuthors reports whether the server's authors placed the failpoint, which suggests that the place matters. The names

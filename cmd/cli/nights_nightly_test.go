@@ -59,7 +59,7 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 	plan := filepath.Join(dir, "plan")
 	require.NoError(t, os.WriteFile(plan, []byte(strings.TrimSpace(n.cases+" "+n.repeats)), 0o644))
 
-	budget := "5m"
+	budget := "59s" // with a minute, the night would make reproducers, whose tries are not in the plan
 	if len(strings.Fields(n.repeats)) == 1 {
 		budget = "2s" // a run takes more than half of that
 	}

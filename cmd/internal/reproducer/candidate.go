@@ -49,6 +49,9 @@ func (c candidate) String() string {
 		names = append(names, s.Name())
 	}
 	faults := "the nemesis " + c.flags["nemesis"]
+	if !c.isRandom() {
+		faults = "no faults"
+	}
 	if _, every := c.round.schedule(); len(names) > 0 {
 		faults = fmt.Sprintf("%s every %s (%.100s)", prose.Count(len(names), "step"), every, strings.Join(names, ", "))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -207,6 +208,8 @@ func (r Reproducer) couldMiss(s reports.Summary) string {
 		return ""
 	case s.Verdict == checking.Unknown && !s.Missed:
 		return s.Why // it says more, such as which step did not act
+	case s.Verdict == checking.Invalid:
+		return fmt.Sprintf("the run found %s, and %s", prose.List(s.Signatures), gap.Why)
 	}
 	return gap.Why
 }
