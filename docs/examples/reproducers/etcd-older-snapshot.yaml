@@ -5,6 +5,7 @@ finding: recovery/no-restart/older-snapshot-saved-last
 target: etcd@v3.7.5
 workload: register
 flags:
+  clients: 30
   mix: read=20,write=80
   nodes: 3
   rate: 600
