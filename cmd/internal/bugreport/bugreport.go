@@ -52,7 +52,7 @@ type Report struct {
 var templates embed.FS
 
 var layout = template.Must(template.New("").Funcs(template.FuncMap{
-	"code": code, "fence": fence, "wrap": wrap, "mask": mask,
+	"code": code, "fence": fence, "wrap": wrap, "mask": mask, "contains": strings.Contains,
 	"join": strings.Join, "count": prose.Count, "seconds": prose.Seconds, "has": slices.Contains[[]int],
 }).ParseFS(templates, "issue.md.tmpl"))
 

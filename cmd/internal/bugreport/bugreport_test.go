@@ -282,6 +282,16 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
+// The reproducer knows more secrets than [mask], and has replaced them in the settings.
+func TestASecretThatTheReproducerLeavesOut(t *testing.T) {
+	b := newRun(t, history.Test{Options: map[string]string{"target-flag": `"hcl=encrypt = ""hunter2"""`}})
+	r := staleRead(t, b, "k", "1", "cannot parse hunter2")
+	r.Settings = map[string]string{"target-flag": "hcl=${SUNDER_SECRET_HCL}"}
+	text := write(t, r)
+	require.NotContains(t, text, "hunter2")
+	require.Contains(t, text, "Flags: hcl=${SUNDER_SECRET_HCL}")
+}
+
 func TestMaskKeepsPlaces(t *testing.T) {
 	const line = `{"caller":"auth/simple_token.go:220","msg":"deleted a simple token"}`
 	require.Equal(t, line, mask(line))
