@@ -7,7 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/cluster"
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // versions returns the version that each node reports.
@@ -59,6 +61,26 @@ func TestVersionsThatAreRefused(t *testing.T) {
 		require.ErrorContains(t, in.RunVersion(t.Context(), "v2", "n1"), "n1 should run v2, but reports v1")
 		require.NoError(t, in.Heal(t.Context()))
 	})
+}
+
+// A stored schedule may name any version, from which a fleet would derive a program.
+func TestOnlyTheVersionsOfTheRunAreStarted(t *testing.T) {
+	for _, kind := range []string{"run-version", "upgrade"} {
+		synctest.Test(t, func(t *testing.T) {
+			action := fault.Action{Kind: kind, Nodes: []string{"n1"}, With: []byte(`{"version":"v3"}`)}
+			step := fault.Scheduled{For: 1, Fault: &fault.Fault{Family: "version", Deeds: []fault.Action{action}}}
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			test := newTest(t, fake, "none")
+			test.Target = upgradable{Fake: fake}
+			test.Deeds = nemesis.Default().Deeds()
+			test.Schedule = &fault.Schedule{Version: fault.ScheduleVersion, Faults: []fault.Scheduled{step}}
+
+			h, _, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+			require.True(t, h.Notes().Faults[0].Nothing, kind)
+			require.Contains(t, h.Notes().Faults[0].Err, `version "v3" is not among`, kind)
+		})
+	}
 }
 
 // A killed node restarts with the right version, whichever fault is healed first. A paused node stays paused.

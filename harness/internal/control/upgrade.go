@@ -17,6 +17,9 @@ func (in *Injection) Upgrade(ctx context.Context, version, node string) error {
 	if !ok {
 		return fmt.Errorf("the target has no procedure for upgrades: %w", capability.ErrUnsupported)
 	}
+	if err := in.requireVersion(version); err != nil {
+		return err
+	}
 	preparing, cancel := context.WithTimeout(ctx, InjectTimeout/2)
 	defer cancel()
 	err := wait.Retry(preparing, PollInterval, func(ctx context.Context) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -22,10 +23,24 @@ func (in *Injection) RunVersion(ctx context.Context, version string, nodes ...st
 	if !ok {
 		return fmt.Errorf("the target's members do not report their version: %w", capability.ErrUnsupported)
 	}
+	if err := in.requireVersion(version); err != nil {
+		return err
+	}
 	if err := in.holdVersion(ctx, version, nodes); err != nil {
 		return err
 	}
 	return in.awaitVersion(ctx, teller, version, nodes)
+}
+
+// requireVersion refuses a version for which the fleet has no program. A stored schedule may name any.
+func (in *Injection) requireVersion(version string) error {
+	others := in.cluster.OtherVersions
+	if len(others) == 0 || slices.Contains(others, version) { // a hand-made cluster need not list them
+		return nil
+	}
+	err := fmt.Errorf("version %q is not among the other versions of the run, %v", version, others)
+	in.DidNot("refused", err.Error())
+	return err
 }
 
 // errKeptDown means that a change of version could not be confirmed.
