@@ -2,8 +2,12 @@ package suite
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"slices"
+	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
@@ -12,6 +16,12 @@ func (e *entry) addReproducer(own map[string]string) (map[string]string, error) 
 	r, err := reproducer.Read(e.Reproducer)
 	if err != nil {
 		return nil, err
+	}
+	needsRace := slices.Contains(r.Needs, string(checking.RaceDetector)) && strings.Contains(r.Target, "+race")
+	for _, name := range e.Target {
+		if needsRace && !strings.Contains(name, "+race") {
+			return nil, fmt.Errorf("it needs the race detector, which %s lacks; add +race to its version", name)
+		}
 	}
 	if e.Target != nil {
 		r = r.On(nil)

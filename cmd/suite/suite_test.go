@@ -118,6 +118,7 @@ func TestAnEntryRunsAReproducer(t *testing.T) {
 }
 
 func TestMistakesWithReproducers(t *testing.T) {
+	const race = "finding: log/panic/warning-data-race\ntarget: etcd@v3.7.5+race\nneeds: [race-detector]"
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ file, runs, want string }{
 		{staleRead, "{reproducer: gone.yaml}", "s.yaml:1:21: open gone.yaml"},
@@ -125,6 +126,7 @@ func TestMistakesWithReproducers(t *testing.T) {
 		{staleRead + "fleat: local", "{reproducer: r.yaml}", `unknown field "fleat"`},
 		{staleRead + "rate: {hits: 6, tries: 5}", "{reproducer: r.yaml}", "6 of 5 tries is not a rate"},
 		{"finding: log/a\ntarget: mysql", "{reproducer: r.yaml}", `unknown target "mysql"`},
+		{race, "{reproducer: r.yaml, target: [etcd@v3.7.6+race, etcd]}", "needs the race detector, which etcd lacks"},
 		{staleRead, "{reproducer: r.yaml, nemesis: kill}", "a schedule replaces the nemesis"},
 		{staleRead, "{reproducer: r.yaml, expect: valid}", "a run with a planted bug is never valid"},
 		{staleRead, "{reproducer: r.yaml}, {reproducer: r.yaml, target: etcd}", `an earlier entry is also named "r.yaml"`},
