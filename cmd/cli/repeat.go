@@ -86,7 +86,9 @@ func (f *repeatFlags) run(cmd *cobra.Command, path string) error {
 	if err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	defer func() { _ = os.Remove(f.out) }() // only if it is empty
+	if !cmd.Flags().Changed("out") {
+		defer func() { _ = os.Remove(f.out) }() // only if it is empty
+	}
 
 	var measure func() (reproducer.Rate, error)
 	if servers[0].flags != nil {

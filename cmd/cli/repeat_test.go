@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -51,6 +52,18 @@ func TestRepeat(t *testing.T) {
 				require.FileExists(t, lastLine(stdout))
 			}
 		})
+	}
+}
+
+func TestRepeatKeepsTheUsersDirectory(t *testing.T) {
+	empty := t.TempDir()
+	link := filepath.Join(t.TempDir(), "link")
+	require.NoError(t, os.Symlink(t.TempDir(), link))
+	refused := writeFile(t, "r.yaml", uncheckedCAS+"schedule: {faults: []}")
+	for _, out := range []string{empty, link} {
+		requireExit(t, child.Unknown, "repeat", refused, "-o", out)
+		_, err := os.Stat(out)
+		require.NoError(t, err)
 	}
 }
 
