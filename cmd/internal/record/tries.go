@@ -64,7 +64,9 @@ func (j Job) isEvidence(a Attempt) bool {
 		if other.Number == a.Number || other.End == nil || !sameServer {
 			continue
 		}
-		unseen = slices.DeleteFunc(unseen, func(s string) bool { return slices.Contains(other.End.Signatures(), s) })
+		if TargetOf(other.End.Server) == TargetOf(a.End.Server) { // each target has its own findings
+			unseen = slices.DeleteFunc(unseen, func(s string) bool { return slices.Contains(other.End.Signatures(), s) })
+		}
 		if other.End.Exits != "" {
 			exits++
 		}
