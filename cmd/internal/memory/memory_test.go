@@ -39,6 +39,8 @@ type nightly struct {
 	// repeat is what each repeat does; nil means that there are none. killed ends the night in its last run.
 	repeat *recordtest.Run
 	killed bool
+	// firstRepeats replace the first repeats of a night.
+	firstRepeats []recordtest.Run
 	// shrinker makes reproducers, if it has a budget. tries has the arguments of the last night's tries and repeats.
 	shrinker reproducer.Shrinker
 	tries    [][]string
@@ -61,6 +63,9 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	sys.Next = func(args []string) recordtest.Run {
 		if args != nil {
 			n.tries = append(n.tries, args)
+			if len(n.tries) <= len(n.firstRepeats) {
+				return n.firstRepeats[len(n.tries)-1]
+			}
 			return *n.repeat
 		}
 		return runs[len(sys.Calls)-1]
@@ -185,6 +190,25 @@ func TestAnotherAnomalyOfTheSameCheckerIsNoCleanRepeat(t *testing.T) {
 	require.Equal(t, "log/a", result.Tracked[0].Signature)
 	require.Zero(t, result.Tracked[0].CleanRepeats)
 	require.Contains(t, result.Warnings[0], "the same checker found another violation")
+}
+
+func TestAnotherAnomalyOfTheSameCheckerUndoesCleanRepeats(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.night(bugA)
+
+	n.shrinker.Budget = 0
+	n.firstRepeats = []recordtest.Run{valid, valid, valid, valid}
+	n.repeat = &slow
+	require.Equal(t, 4, n.night(valid).Tracked[0].CleanRepeats)
+
+	n.firstRepeats = []recordtest.Run{{Signatures: []string{"log/b"}}}
+	n.repeat = &valid
+	found := n.night(valid).Tracked[0]
+	require.Equal(t, "log/a", found.Signature)
+	require.Equal(t, reports.StateOngoing, found.State, "its reproducer has just had a hit")
+	require.Zero(t, found.CleanRepeats)
 }
 
 func TestAFindingThatDoesNotReproduceIsShrunkOnce(t *testing.T) {

@@ -175,17 +175,23 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 		example = &reports.Conditions{}
 	}
 	for _, signature := range a.Sought {
-		sameBug := func(other string) bool { return reproducer.SameBug(signature, other) }
 		switch gap := s.CouldMiss(signature, example); {
 		case s.Shows(signature):
-		case a.Measured && slices.ContainsFunc(s.Signatures, sameBug): // its rate counts that as a hit
-			e.Blind = "the same checker found another violation"
+		case a.countsAsHit(signature, s.Signatures):
+			e.Blind = relatedViolation
 		case gap != nil:
 			e.Blind = gap.Why
 		default:
 			e.Lacks = append(e.Lacks, signature)
 		}
 	}
+}
+
+const relatedViolation = "the same checker found another violation"
+
+// countsAsHit reports whether the attempt runs a finding's reproducer, whose rate counts one of some signatures.
+func (a Attempt) countsAsHit(finding string, signatures []string) bool {
+	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return reproducer.SameBug(finding, s) })
 }
 
 // outdated returns the warnings about the signatures of earlier releases that the run expected or accepted.

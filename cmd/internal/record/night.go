@@ -33,9 +33,9 @@ type night struct {
 	hits map[string][]hit
 	keys []string
 	// These have the attempts with a verdict: repeats by the ID of their example, clean ones by that and a finding's key,
-	// and other runs by job and class.
-	repeats     map[string]starts
-	clean, runs map[[2]string]starts
+	// and other runs by job and class. related is like clean, for the repeats that a reproducer's rate counts as hits.
+	repeats              map[string]starts
+	clean, related, runs map[[2]string]starts
 	// shrunk has, by key, the findings that the night has tried to shrink.
 	shrunk  map[string]shrunk
 	last    time.Time
@@ -63,7 +63,8 @@ func (s starts) after(t time.Time) (n int) {
 func newNight() *night {
 	return &night{
 		jobs: map[string]bool{}, ofTarget: map[string]string{}, hits: map[string][]hit{}, repeats: map[string]starts{},
-		clean: map[[2]string]starts{}, runs: map[[2]string]starts{}, shrunk: map[string]shrunk{},
+		clean: map[[2]string]starts{}, related: map[[2]string]starts{}, runs: map[[2]string]starts{},
+		shrunk: map[string]shrunk{},
 	}
 }
 
@@ -92,6 +93,11 @@ func (n *night) add(p Plan, a Attempt) {
 	for _, signature := range a.End.Lacks {
 		key := [2]string{a.Example, target + " " + signature}
 		n.clean[key] = append(n.clean[key], a.Started)
+	}
+	for _, signature := range a.Sought {
+		if key := [2]string{a.Example, target + " " + signature}; a.countsAsHit(signature, a.End.Signatures()) {
+			n.related[key] = append(n.related[key], a.Started)
+		}
 	}
 	for _, v := range a.End.Violations {
 		key := target + " " + v.Signature
@@ -244,8 +250,10 @@ func (n *night) update(t *Tracked) {
 	if len(hits) > 0 {
 		t.addHits(hits)
 	}
-	if len(all) == 0 {
-		t.CleanRepeats += n.clean[[2]string{t.Example.ID, t.Key()}].after(t.Until)
+	if key := [2]string{t.Example.ID, t.Key()}; n.related[key].after(t.Until) > 0 {
+		t.CleanRepeats = 0
+	} else if len(all) == 0 {
+		t.CleanRepeats += n.clean[key].after(t.Until)
 	}
 	if t.CleanRepeats >= max(t.NeededRepeats, reproducer.LeastClean) {
 		t.State = reports.StateClosed

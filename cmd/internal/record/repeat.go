@@ -126,7 +126,7 @@ func (t *turns) add(end End) error {
 		return nil
 	}
 	t.inconclusive++
-	if t.inconclusive < reproducer.MostInconclusive {
+	if t.inconclusive < reproducer.MostInconclusive && end.Blind != relatedViolation { // it cannot close tonight
 		return nil
 	}
 	return fmt.Errorf("its repeats were inconclusive: %s", cmp.Or(end.Blind, end.Why))
