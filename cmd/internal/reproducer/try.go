@@ -67,7 +67,8 @@ func (t Try) String() string {
 }
 
 // SameBug reports whether a violation counts as the finding with a signature. One bug can give several anomalies, so
-// any of the same checker does. But crashes in different places are different bugs.
+// any of the same checker does. But crashes in different places are different bugs, unless the finding leaves out the
+// place.
 func SameBug(finding, signature string) bool {
 	cause := func(signature string) string {
 		checker, rest, _ := strings.Cut(signature, "/")
@@ -77,7 +78,7 @@ func SameBug(finding, signature string) bool {
 		}
 		return checker
 	}
-	return cause(finding) == cause(signature)
+	return cause(finding) == cause(signature) || strings.HasPrefix(signature, finding+"/")
 }
 
 // WholeLoad is the argument of [Tester].Pin with which a hit does not end the load, so that all findings can show.
