@@ -77,8 +77,10 @@ func (t *Tester) Repeat(
 	rate := ways[0].Rate
 	a.Verdict = CannotTell
 	inconclusive := 0
+	blind := make([]string, len(ways)) // why each way has had no clean try
 	for n := 1; n <= most; n++ {
-		r := ways[(n-1)%len(ways)]
+		way := (n - 1) % len(ways)
+		r := ways[way]
 		r.Rate = rate
 		try, err := t.Try(ctx, r)
 		if try.Hit != "" {
@@ -94,6 +96,9 @@ func (t *Tester) Repeat(
 			inconclusive = 0
 			a.Clean++
 		}
+		if n <= len(ways) || try.Blind == "" {
+			blind[way] = try.Blind
+		}
 		if try.Refused && n == 1 || inconclusive == MostInconclusive {
 			a.Why = try.Blind
 			return a, nil
@@ -107,6 +112,11 @@ func (t *Tester) Repeat(
 		if a.conclude(rate, try); a.Verdict == NotReproduced || rate.Hits == 0 && a.Clean >= LeastClean {
 			break
 		}
+	}
+
+	if why := cmp.Or(blind...); why != "" && a.Verdict == NotReproduced { // the rate may be due to that way alone
+		a.Verdict = CannotTell
+		a.Why = why
 	}
 	return a, nil
 }

@@ -118,6 +118,31 @@ func TestRepeat(t *testing.T) {
 	}
 }
 
+func TestCleanTriesOfOneWayDoNotSpeakForAnother(t *testing.T) {
+	runner := &standIn{dir: t.TempDir(), end: func(_ context.Context, _ Flags, steps []string) child.Ended {
+		return clean(func(s *reports.Summary) {
+			if steps != nil {
+				s.Verdict = checking.Unknown
+				s.Why = "step 1 acted in 0 of 9 rounds"
+			}
+		})
+	}}
+	replay := &Schedule{Faults: []Step{{sentence: "at 1s kill n1 for 1s"}}}
+	ways := []Reproducer{{Finding: finding}, {Finding: finding, Schedule: replay}}
+	tester := Tester{Runner: runner}
+	answer, err := tester.Repeat(t.Context(), ways, 30, func() (Rate, error) { return Rate{Hits: 3, Tries: 5}, nil })
+	require.NoError(t, err)
+	require.Equal(t, "cannot tell: step 1 acted in 0 of 9 rounds", answer.String())
+}
+
+func TestAFindingWithoutAVariantStandsForAll(t *testing.T) {
+	tester := Tester{Runner: inTurn(t, invalid("log/panic/nil-dereference/get"))}
+	answer, err := tester.Repeat(t.Context(), []Reproducer{{Finding: "log/panic"}}, 20, nil)
+	require.NoError(t, err)
+	require.Equal(t, Reproduced, answer.Verdict, answer.Why)
+	require.Empty(t, tester.Others)
+}
+
 func TestAnotherFindingIsKeptButDoesNotCount(t *testing.T) {
 	runner := inTurn(t, invalid("log/panic/x"))
 	tester := Tester{Runner: runner}
