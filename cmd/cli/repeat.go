@@ -241,6 +241,7 @@ func (f *repeatFlags) repeat(
 	if err != nil {
 		return reproducer.Answer{Verdict: reproducer.CannotTell, Why: err.Error()}, nil, ctx.Err()
 	}
+	t.KeepInconclusive = true
 	answer, err := t.Repeat(ctx, ways, f.tries, measure)
 	return answer, t.Others, err
 }

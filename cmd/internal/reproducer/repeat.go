@@ -59,7 +59,7 @@ type Answer struct {
 	Verdict Verdict
 	// Why is a clause that follows the verdict.
 	Why string
-	// Dir is the run that has reproduced the finding.
+	// Dir is the run that has reproduced the finding, or the last inconclusive one if that has a report.
 	Dir string
 	// Clean counts the tries that could have shown it, and Luck is the chance that they have all missed it.
 	Clean int
@@ -101,6 +101,9 @@ func (t *Tester) Repeat(
 		}
 		if try.Refused && n == 1 || inconclusive == MostInconclusive {
 			a.Why = try.Blind
+			if try.Judged && t.KeepInconclusive {
+				a.Dir = try.Dir
+			}
 			return a, nil
 		}
 

@@ -34,6 +34,8 @@ type Tester struct {
 	Check func(args []string) (needs []string, err error)
 	// Exact counts only the very signature of a finding, and not all of [SameBug].
 	Exact bool
+	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.
+	KeepInconclusive bool
 	// Say, if set, receives a line for each try.
 	Say func(format string, args ...any)
 	// Others has the first run of each other finding, by its signature. Those runs are not discarded.
@@ -54,6 +56,8 @@ type Try struct {
 	cut        bool
 	avoided    []string
 	needs      []string
+	// found has the signatures of all its violations.
+	found []string
 }
 
 func (t Try) String() string {
@@ -62,6 +66,8 @@ func (t Try) String() string {
 		return "showed " + t.Hit
 	case t.Blind != "":
 		return "inconclusive: " + t.Blind
+	case len(t.found) > 0:
+		return "did not show it, but found " + prose.List(t.found)
 	}
 	return "clean"
 }
@@ -141,7 +147,7 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 	try.Dir = filepath.Join(filepath.Dir(dir), cmp.Or(end.Dir, filepath.Base(dir)))
 	try.took = time.Since(began)
 	switch other := t.noteOthers(r, try.Dir, end.Summary); {
-	case try.Hit != "":
+	case try.Hit != "", other == "" && try.Blind != "" && t.KeepInconclusive:
 		return try, nil
 	case other == "":
 		return try, t.Discard(dir)
@@ -161,6 +167,7 @@ func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
 	}
 	if verdict == checking.Invalid { // a violation counts however the run ended
 		try.Hit = t.hitIn(*s, r.Finding)
+		try.found = s.Signatures
 	}
 	try.Judged = try.Hit != "" || agrees && end.Trouble == ""
 	try.Refused = end.Code == child.Usage

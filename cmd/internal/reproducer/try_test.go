@@ -143,6 +143,14 @@ func TestAFindingWithoutAVariantStandsForAll(t *testing.T) {
 	require.Empty(t, tester.Others)
 }
 
+func TestAnInconclusiveTryIsKeptOnRequest(t *testing.T) {
+	tester := Tester{Runner: inTurn(t, clean(func(s *reports.Summary) { s.Complete = []string{"kv"} })), KeepInconclusive: true}
+	answer, err := tester.Repeat(t.Context(), []Reproducer{{Finding: finding}}, 20, nil)
+	require.NoError(t, err)
+	require.Equal(t, "cannot tell: the run has no checker linear", answer.String())
+	require.DirExists(t, answer.Dir)
+}
+
 func TestAnotherFindingIsKeptButDoesNotCount(t *testing.T) {
 	runner := inTurn(t, invalid("log/panic/x"))
 	tester := Tester{Runner: runner}
