@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -107,8 +108,9 @@ func (f *nightFlags) repeater(say io.Writer, share, left time.Duration) record.R
 
 // repeatOf returns the reproducer of a finding for tonight's server. dir has its example.
 //
-// What the memory has stored is data. It supplies only the steps and [reproducer.LoadFlags], which are validated like a
-// command line. All else comes from tonight's arguments, and from what they randomize with the example's seed.
+// What the memory has stored is data. It supplies only the steps, their speed and [reproducer.LoadFlags], which are
+// validated like a command line. All else comes from tonight's arguments,
+// and from what they randomize with the example's seed.
 func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run record.RepeatRun, err error) {
 	stored, err := reproducer.ReadStored(filepath.Join(dir, reproducer.File))
 	isTry := err == nil
@@ -124,12 +126,20 @@ func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run recor
 	}
 
 	settings, options := stored.Settings(), reproducer.Flags(p.Test.About.Options)
-	for flag := range p.Randomized {
-		if isTry { // shrinking may have removed it
-			options = options.Common(flag, settings)
+	fromMemory := reproducer.LoadFlags
+	if isTry {
+		fromMemory = append(slices.Clip(fromMemory), "speed") // the times of the steps depend on it
+	}
+	for _, flag := range slices.Sorted(maps.Keys(p.Randomized)) {
+		if !isTry || slices.Contains(fromMemory, flag) {
+			continue
+		}
+		options = options.Common(flag, settings) // shrinking may have removed it
+		if lost := settings.Common(flag, options)[flag] != settings[flag]; lost && t.Example.Measured {
+			return run, fmt.Errorf("its seed no longer gives the --%s of its reproducer", flag)
 		}
 	}
-	for _, flag := range reproducer.LoadFlags {
+	for _, flag := range fromMemory {
 		if value, ok := settings[flag]; ok {
 			options[flag] = value
 		} else if isTry {

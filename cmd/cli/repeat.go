@@ -19,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -27,6 +28,8 @@ type repeatFlags struct {
 	out, finding, fleet string
 	tries               int
 	bisect              bool
+	// persistent says that the user has chosen the number of tries.
+	persistent bool
 	// servers has the values of each of [serverFlags].
 	servers map[string]*[]string
 }
@@ -67,7 +70,7 @@ Exit codes: 1 if any server has the bug; else 2 if that is unknown for one; else
 	}
 	flags.StringVar(&f.fleet, "fleet", "", "where nodes run (default as in the reproducer, or docker for an --image)")
 	flags.StringVar(&f.finding, "finding", "", findingUsage)
-	flags.IntVar(&f.tries, "tries", 30, "most tries for each server")
+	flags.IntVar(&f.tries, "tries", 30, "most tries for each server; without a rate, the default is 5")
 	flags.BoolVar(&f.bisect, "bisect", false, "use the exit codes of 'git bisect run'")
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/repeat-<time>)")
 	return cmd
@@ -75,11 +78,15 @@ Exit codes: 1 if any server has the bug; else 2 if that is unknown for one; else
 
 func (f *repeatFlags) run(cmd *cobra.Command, path string) error {
 	ctx, say := cmd.Context(), cmd.ErrOrStderr()
+	f.persistent = cmd.Flags().Changed("tries")
 	own, err := f.open(cmd, path)
 	if err != nil {
 		return err
 	}
 	servers, err := f.chooseServers(own[0])
+	if err == nil {
+		err = f.validate(own[0])
+	}
 	if err == nil {
 		f.out, err = makeOut(f.out, "repeat")
 	}
@@ -154,6 +161,15 @@ func (f *repeatFlags) read(path string) (reproducer.Reproducer, error) {
 	return r, err
 }
 
+// validate returns the mistakes that a reproducer has with any server. A target file changes from commit to commit, so
+// under git bisect its mistakes only skip one.
+func (f *repeatFlags) validate(r reproducer.Reproducer) error {
+	if f.bisect && f.targets().IsFile(r.Target) || strings.Contains(r.Target, programs.SourceEdition) {
+		return nil
+	}
+	return r.On(reproducer.Flags{"target": cmp.Or(r.Target, "raft")}).WithDraft(f.try)
+}
+
 // A subject is a server that repeat gives an answer for. Its flags are nil if it is the reproducer's own.
 type subject struct {
 	name  string
@@ -211,6 +227,10 @@ func (f *repeatFlags) serverOf(r reproducer.Reproducer, flag, value string) (rep
 		return nil, errors.New("it is empty")
 	case flag == "source" && isFile:
 		return nil, errors.New("a target file names its own tree; give that tree's file with --target")
+	case !isFile && strings.Contains(r.Target, ",") && !strings.Contains(flags["target"], ","):
+		return nil, fmt.Errorf("the reproducer mixes versions; name two with --target, as in %s", r.Target)
+	case flag == "source" && f.Targets[system].WorkTree == nil:
+		return nil, fmt.Errorf("sunder cannot build %s from a working tree", system)
 	case flag == "target" && !isFile:
 		name, _, _, err := f.targets().Find(value)
 		if err != nil {
@@ -242,12 +262,15 @@ func (f *repeatFlags) repeat(
 		return reproducer.Answer{Verdict: reproducer.CannotTell, Why: err.Error()}, nil, ctx.Err()
 	}
 	t.KeepInconclusive = true
+	t.Persistent = f.persistent
 	answer, err := t.Repeat(ctx, ways, f.tries, measure)
 	return answer, t.Others, err
 }
 
 // measure returns the rate of some ways on their own server, which is known to have the bug.
-func (f *repeatFlags) measure(ctx context.Context, ways []reproducer.Reproducer, say io.Writer) (reproducer.Rate, error) {
+func (f *repeatFlags) measure(
+	ctx context.Context, ways []reproducer.Reproducer, say io.Writer,
+) (reproducer.Rate, error) {
 	fmt.Fprintln(say, "Measuring how often it shows in the reproducer's own server.")
 	t, err := f.tester(ctx, ways[0], f.out, say)
 	if err != nil {

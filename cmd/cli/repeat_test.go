@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,10 +37,6 @@ func TestRepeat(t *testing.T) {
 		"not reproduced": {calm, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
 		"too few tries":  {calm, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
 		"an idle step":   {idle, "--target raft --tries 1 --bisect", skipCommit, "acted in 0 of 1 round"},
-		"a step that the server cannot have": {
-			`schedule: {faults: ["at 100ms failpoint:crash:raft.step.1 n1 for 100ms"]}`, "--target raft --tries 1",
-			child.Unknown, "needs failpoints, which target raft does not have",
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -56,12 +53,13 @@ func TestRepeat(t *testing.T) {
 }
 
 func TestRepeatKeepsTheUsersDirectory(t *testing.T) {
+	t.Parallel()
 	empty := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(t.TempDir(), link))
-	refused := writeFile(t, "r.yaml", uncheckedCAS+"schedule: {faults: []}")
+	file := writeFile(t, "r.yaml", uncheckedCAS+"nemesis: none")
 	for _, out := range []string{empty, link} {
-		requireExit(t, child.Unknown, "repeat", refused, "-o", out)
+		requireExit(t, child.Unknown, "repeat", file, "--target", "raft", "--tries", "1", "-o", out)
 		_, err := os.Stat(out)
 		require.NoError(t, err)
 	}
@@ -73,6 +71,11 @@ func TestRepeatRefusesBadInput(t *testing.T) {
 		{"seed: 1", "", "it names no finding"},
 		{"finding: liner/stale-read", "", "liner"},
 		{uncheckedCAS + "schedule: {faults: [at 1s drown for 1s]}", "", `line 6: fault 1`},
+		{uncheckedCAS + "schedule: {faults: []}", "--bisect", "the schedule has no faults"},
+		{uncheckedCAS + `schedule: {faults: ["at 100ms failpoint n1 for 100ms"]}`, "", "which target raft does not have"},
+		{uncheckedCAS, "--fleet bogus", "bogus"},
+		{uncheckedCAS, "--source .", "cannot build raft from a working tree"},
+		{"finding: kv/stale-read\ntarget: etcd@v3.5.35,v3.6.16", "--source .", "the reproducer mixes versions"},
 		{uncheckedCAS, "--tries 0", "--tries must be at least 1"},
 		{uncheckedCAS, "--target etcd", "the reproducer is for raft"},
 		{uncheckedCAS, "--program=", "it is empty"},
@@ -87,6 +90,16 @@ func TestRepeatRefusesBadInput(t *testing.T) {
 	}
 	requireExit(t, child.Usage, "repeat", filepath.Join(t.TempDir(), "missing.yaml"))
 	requireExit(t, child.Usage, "repeat", recorded(t, "raft-valid"))
+}
+
+func TestARegressionTestMustBeAbleToShowItsFinding(t *testing.T) {
+	t.Parallel()
+	for finding, want := range map[string]int{"linear/lost-update": child.Valid, "lease/broken-lease": child.Unknown} {
+		file := writeFile(t, "r.yaml", strings.Replace(uncheckedCAS, "linear/lost-update", finding, 1)+"nemesis: none")
+		suite := writeFile(t, "s.yaml", fmt.Sprintf("runs: [{name: r, reproducer: %q, target: raft}]", file))
+		code, stdout, stderr := typed(t, "suite", suite, "-o", filepath.Join(t.TempDir(), "out"))
+		require.Equal(t, want, code, "%s%s", stdout, stderr)
+	}
 }
 
 func TestOnlyTheNamedCheckerEndsTheLoad(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
@@ -115,6 +116,7 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 	return record.Runner{
 		Jobs: f.jobs, Deadline: deadline,
 		Args:    func(i int) []string { return cells[i].Args() },
+		Seeks:   func(i int) ([]string, *reports.Conditions) { return soughtBy(cells[i]) },
 		AtLeast: func(i int) time.Duration { return f.atLeast(cells[i]) },
 		AtMost:  func(i int) time.Duration { return f.atMost(cells[i]) },
 		Ready:   func(ctx context.Context) error { return checkEngine(ctx, cells) },
@@ -133,6 +135,15 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 				o.Took.Seconds(), o.Name, asExpected(o))
 		},
 	}
+}
+
+// soughtBy returns the finding that a test case must rule out, if it is the regression test of a reproducer.
+func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
+	if c.Reproducer == "" || c.Expect != reports.ExpectValid {
+		return nil, nil
+	}
+	r, _ := reproducer.ReadStored(c.Reproducer) // it was read with the suite
+	return []string{r.Finding}, r.Conditions()
 }
 
 // checkEngine returns an error if all test cases need a container engine, and none answers.

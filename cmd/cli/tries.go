@@ -123,7 +123,9 @@ func (a app) checkTry(args []string) (needs []string, err error) {
 }
 
 // tester builds the server of a reproducer, and returns a tester whose runs go into the directory out.
-func (a app) tester(ctx context.Context, r reproducer.Reproducer, out string, say io.Writer) (reproducer.Tester, error) {
+func (a app) tester(
+	ctx context.Context, r reproducer.Reproducer, out string, say io.Writer,
+) (reproducer.Tester, error) {
 	t := reproducer.Tester{Runner: tryRunner{a, out}, Check: a.checkTry}
 	t.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
 

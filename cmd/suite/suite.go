@@ -35,6 +35,8 @@ type Cell struct {
 	Expect                           reports.Expectation
 	// Entry is the name of its entry, if that has one.
 	Entry string
+	// Reproducer is the path of its entry's reproducer, if that has one.
+	Reproducer string
 
 	// varies says for which of its [Cell.parts] a named entry has several values.
 	varies [4]bool
@@ -130,7 +132,7 @@ type entry struct {
 	Name string `yaml:"name"`
 	// Reproducer is the path of a reproducer, which the entry runs as a regression test. It supplies the fields and flags
 	// that the entry leaves out, and the entry's default name. With a target of the entry's own, it supplies no flag that
-	// names a server or a planted bug.
+	// names a server or a planted bug. A valid run is unknown if it could have missed the reproducer's finding.
 	Reproducer string `yaml:"reproducer"`
 	// Target is the system to test, as for --target. The default is "raft".
 	Target many `yaml:"target"`
@@ -338,7 +340,9 @@ func (e entry) cells(
 						if err != nil {
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
-						cells = append(cells, Cell{target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, varies})
+						cells = append(cells, Cell{
+							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, varies,
+						})
 					}
 				}
 			}

@@ -294,5 +294,5 @@ func TestASecretThatTheReproducerLeavesOut(t *testing.T) {
 
 func TestMaskKeepsPlaces(t *testing.T) {
 	const line = `{"caller":"auth/simple_token.go:220","msg":"deleted a simple token"}`
-	require.Equal(t, line, mask(line))
+	require.JSONEq(t, line, mask(line))
 }

@@ -185,6 +185,12 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 			e.Lacks = append(e.Lacks, signature)
 		}
 	}
+
+	if a.Role == OfCase && e.Status == reports.Passed && len(e.Lacks) < len(a.Sought) {
+		e.Status = reports.Unknown
+		e.Reason = checking.TestedTooLittle
+		e.Why = fmt.Sprintf("It does not rule out %s: %s.", prose.List(a.Sought), cmp.Or(e.Blind, "the run tolerated that"))
+	}
 }
 
 const relatedViolation = "the same checker found another violation"

@@ -90,7 +90,7 @@ func (n *night) add(p Plan, a Attempt) {
 	if a.Role == Repeat && len(a.End.Lacks)+len(a.End.Violations) > 0 {
 		n.repeats[a.Example] = append(n.repeats[a.Example], a.Started)
 	}
-	for _, signature := range a.End.Lacks {
+	for _, signature := range a.End.Lacks { // only repeats have an example
 		key := [2]string{a.Example, target + " " + signature}
 		n.clean[key] = append(n.clean[key], a.Started)
 	}
@@ -122,7 +122,8 @@ func (n *night) addShrunk(j Job) {
 		s := shrunk{Remark: r}
 		if i >= 0 && r.Hits > 0 && len(j.Attempts[i].End.Violations) > 0 {
 			a := j.Attempts[i]
-			own := slices.IndexFunc(a.End.Violations, func(v Violation) bool { return reproducer.SameBug(r.Signature, v.Signature) })
+			sameBug := func(v Violation) bool { return reproducer.SameBug(r.Signature, v.Signature) }
+			own := slices.IndexFunc(a.End.Violations, sameBug)
 			s.hit = hit{a, a.End.Violations[max(own, 0)], j.series(), j.Cases[a.Case].Class}
 		}
 		n.shrunk[r.Target+" "+r.Signature] = s

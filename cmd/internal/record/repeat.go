@@ -168,7 +168,7 @@ func (r Repeater) shrink(ctx context.Context, d *Dir, dir string, run RepeatRun,
 	example, err := reproducer.Open(dir, signature)
 	if err != nil {
 		r.ended([]string{signature}, "not shrunk: "+err.Error())
-		return nil
+		return nil //nolint:nilerr // it can still be repeated from its seed
 	}
 	s := r.Shrinker
 	s.Budget = budget

@@ -16,6 +16,8 @@ type Runner struct {
 	Deadline time.Time
 	// Args returns the arguments of 'sunder run'.
 	Args func(i int) []string
+	// Seeks, if set, returns the signatures that a valid run must rule out, and what it needs for that.
+	Seeks func(i int) ([]string, *reports.Conditions)
 	// AtLeast and AtMost return the expected and the worst-case duration of a run.
 	AtLeast, AtMost func(i int) time.Duration
 	// Ready returns an error if no run could be made. It may be nil.
@@ -113,6 +115,9 @@ func (p *progress) begin(ctx context.Context, i int, o reports.Outcome) State {
 
 func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 	a := Attempt{Role: OfCase, Case: i}
+	if p.Seeks != nil {
+		a.Sought, a.ExampleHad = p.Seeks(i)
+	}
 	if p.Prepare != nil {
 		switch err := p.Prepare(ctx, i); {
 		case ctx.Err() != nil:

@@ -94,7 +94,8 @@ func (c candidate) denser() candidate {
 func (c candidate) variants() []candidate {
 	other := c.round
 	other.timed = !other.timed
-	return []candidate{c.withRound(c.round.stretch(0.5)), c.denser(), c.withRound(other), c.withRound(c.round.stretch(1.5))}
+	faster, slower := c.round.stretch(0.5), c.round.stretch(1.5)
+	return []candidate{c.withRound(faster), c.denser(), c.withRound(other), c.withRound(slower)}
 }
 
 // A reduction is a candidate that lacks a part of another one.
@@ -205,6 +206,7 @@ func (r round) within(size int) round {
 
 	rename := strings.NewReplacer(pairs...)
 	dropped := func(name string) bool { return slices.Contains(r.nodes[size:], name) }
+	droppedLink := func(l node.Link) bool { return dropped(l.From) || dropped(l.To) }
 	smaller := r.keep(func(int, step) bool { return false })
 	smaller.nodes = r.nodes[:size]
 	for _, s := range r.steps {
@@ -213,7 +215,7 @@ func (r round) within(size int) round {
 		f.Fault.Nodes = slices.DeleteFunc(f.Fault.Nodes, dropped)
 		for i, a := range f.Fault.Deeds {
 			f.Fault.Deeds[i].Nodes = slices.DeleteFunc(a.Nodes, dropped)
-			f.Fault.Deeds[i].Links = slices.DeleteFunc(a.Links, func(l node.Link) bool { return dropped(l.From) || dropped(l.To) })
+			f.Fault.Deeds[i].Links = slices.DeleteFunc(a.Links, droppedLink)
 		}
 		s.Scheduled = f
 		smaller.steps = append(smaller.steps, s)
@@ -224,8 +226,8 @@ func (r round) within(size int) round {
 // essential are the flags that say what is tested and what counts as a violation. Without one, the same symptom might
 // have another cause.
 var essential = slices.Concat(ServerFlags, LoadFlags, faultFlags, []string{
-	"accept", "attach", "consistency-model", "fleet", "hosts", "known-bugs", "launch-timeout", "min-rate", "recover-timeout",
-	"threshold",
+	"accept", "attach", "consistency-model", "fleet", "hosts", "known-bugs", "launch-timeout", "min-rate",
+	"recover-timeout", "threshold",
 })
 
 // fewerSettings returns the candidate without all its unusual settings, and without each one.

@@ -70,7 +70,7 @@ func (a Answer) String() string { return string(a.Verdict) + ": " + a.Why }
 
 // Repeat tries some ways to show one finding in turn, until it knows the answer or has made the most tries.
 //
-// If they have no rate, measure is called after the first clean try of each. It may be nil, and may return no hits.
+// If they have no rate, measure is called after the first try of each. It may be nil, and may return no hits.
 func (t *Tester) Repeat(
 	ctx context.Context, ways []Reproducer, most int, measure func() (Rate, error),
 ) (a Answer, err error) {
@@ -112,7 +112,9 @@ func (t *Tester) Repeat(
 				return a, err
 			}
 		}
-		if a.conclude(rate, try); a.Verdict == NotReproduced || rate.Hits == 0 && a.Clean >= LeastClean {
+		a.conclude(rate, try)
+		hopeless := rate.Hits == 0 && a.Clean >= LeastClean && !t.Persistent
+		if a.Verdict == NotReproduced || hopeless {
 			break
 		}
 	}

@@ -36,7 +36,7 @@ type Run struct {
 	round round
 }
 
-// Open reads the run in a directory, as [Of] does. It also takes a finding that shows only once the others are accepted.
+// Open reads the run in a directory, as [Of] does. It also takes a finding that the run's others have hidden.
 func Open(dir, signature string) (*Run, error) {
 	h, _, err := history.ReadDir(dir)
 	if err != nil {

@@ -5,16 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
 	"github.com/sunder-dev/sunder/harness/foreign"
-	"github.com/sunder-dev/sunder/reports"
 )
 
 // A Shrinker makes a reproducer. It first looks for steps that show the finding soon, then removes what they do not
@@ -50,41 +44,6 @@ const (
 
 // ErrNoVerdict means that the tries could not be made.
 var ErrNoVerdict = errors.New("no run reached a verdict")
-
-// A Result is a reproducer with its evidence.
-type Result struct {
-	Reproducer
-	// Hit is a try of it that has shown the finding. It is zero if nothing has reproduced that.
-	Hit Try
-	// Doubtful names the parts that remain, although no try has shown that they are necessary.
-	Doubtful []string
-	// Made counts all tries.
-	Made int
-
-	round round
-}
-
-// Write writes the reproducer, and the report for the server's maintainers, into a directory.
-func (r Result) Write(dir string) error {
-	if err := r.Reproducer.Write(filepath.Join(dir, File)); err != nil {
-		return err
-	}
-	report := bugreport.Report{
-		Dir: r.Hit.Dir, Signature: r.Hit.Hit, Settings: r.withoutSecrets().Settings(),
-		Hits: r.Rate.Hits, Tries: r.Rate.Tries, Necessary: r.Necessary,
-	}
-	if len(r.round.steps) > 0 {
-		report.Steps, report.Every = r.round.schedule()
-	}
-	var text strings.Builder
-	if err := report.Write(&text); err != nil {
-		return fmt.Errorf("write %s: %w", bugreport.File, err)
-	}
-	return reports.ReplaceFile(filepath.Join(dir, bugreport.File), func(w io.Writer) error {
-		_, err := io.WriteString(w, r.Mask(text.String()))
-		return err
-	})
-}
 
 // A tally is what the tries of a candidate have shown.
 type tally struct {
@@ -208,133 +167,6 @@ func (s *shrinking) try(ctx context.Context, c candidate, limit time.Duration) (
 	return try, err
 }
 
-// starts returns the first candidates, the most promising first: windows of the run's faults under the load that showed
-// the finding, and then under the whole load.
-func (s *shrinking) starts(run *Run) (all []candidate) {
-	whole := candidate{flags: s.base.Settings().without("ledger", "time-limit")}
-	if s.attached() {
-		return []candidate{whole}
-	}
-	focused := s.focused(whole, run)
-	if run.calm {
-		all = append(all, focused.withoutFaults())
-	}
-
-	// The tester refuses a step whose client process belongs to another workload.
-	windows, ofMembers := run.round.windows(), run.round.ofMembers().windows()
-	for i, w := range windows {
-		all = append(all, focused.withRound(w))
-		if i < len(ofMembers) {
-			all = append(all, focused.withRound(ofMembers[i]))
-		}
-		if i < 2 {
-			w.timed = true
-			all = append(all, whole.withRound(w), focused.denser().withRound(w))
-		}
-	}
-
-	seen := map[string]bool{}
-	all = slices.DeleteFunc(all, func(c candidate) bool {
-		defer func() { seen[c.key()] = true }()
-		return seen[c.key()]
-	})
-	if whole.flags["schedule"] == "" || len(windows) == 0 { // a reproducer names no other schedule
-		all = slices.Insert(all, min(len(all), seedRank), whole)
-	}
-	return all
-}
-
-// seedRank is how many schedules are tried before the seed.
-const seedRank = 6
-
-// focused returns a candidate with only the workload whose calls showed a finding, or else with its first one.
-func (s *shrinking) focused(c candidate, run *Run) candidate {
-	first, _, _ := strings.Cut(c.flags["workload"], ",")
-	return s.withWorkloads(c, cmp.Or(run.workload, first))
-}
-
-// withWorkloads returns a candidate with fewer workloads, and without the options of the others.
-func (s *shrinking) withWorkloads(c candidate, workloads string) candidate {
-	c.flags = c.flags.with("workload", workloads)
-	if s.Applies != nil && workloads != "" {
-		maps.DeleteFunc(c.flags, func(flag, _ string) bool { return !s.Applies(flag, workloads) })
-	}
-	return c
-}
-
-// raise looks for a candidate that shows the finding soon. Once any has shown it, it leaves time for the rest.
-func (s *shrinking) raise(ctx context.Context, run *Run) error {
-	pool := s.starts(run)
-	for !s.found || time.Now().Before(s.measureAt().Add(-s.Budget/10)) {
-		c, ok := s.mostPromising(pool, run)
-		if !ok {
-			return nil
-		}
-		t := s.tallyOf(c)
-		try, err := s.try(ctx, c, max(c.firstLoad(run), t.exposure))
-		if try.Hit != "" && t.hits == 1 {
-			pool = slices.Concat(s.around(c), pool)
-		}
-		if err := errors.Join(err, s.chooseBest(pool)); err != nil {
-			return err
-		}
-		if t.hits >= s.Need && t.meanTime() <= soon {
-			return s.adopt(c)
-		}
-	}
-	return nil
-}
-
-// around returns the candidates that a first hit suggests, the most promising first.
-func (s *shrinking) around(c candidate) []candidate {
-	if s.attached() {
-		return nil
-	}
-	return append(s.windowsOfHit(c), c.variants()...)
-}
-
-// windowsOfHit returns the first windows of the last hit of a candidate that have fewer steps than it has.
-func (s *shrinking) windowsOfHit(c candidate) (all []candidate) {
-	const most = 3
-	for _, w := range s.tallyOf(c).run.round.windows() {
-		fewer := len(w.steps) < len(c.round.steps) || len(c.round.steps) == 0
-		if fewer && len(all) < most && !s.attached() {
-			all = append(all, c.withRound(w))
-		}
-	}
-	return all
-}
-
-// mostPromising returns the candidate with the highest estimated rate that has tries left. The estimate begins at one
-// hit in its first try, and at less for the later ones.
-func (s *shrinking) mostPromising(pool []candidate, run *Run) (best candidate, ok bool) {
-	const halving = 8
-	highest := 0.0
-	for i, c := range pool {
-		t := s.tallyOf(c)
-		prior := max(soon, c.firstLoad(run))
-		rate := (float64(t.hits) + halving/float64(halving+i)) / (t.exposure + prior).Seconds()
-		if t.tries < s.Tries && rate > highest {
-			best = c
-			highest = rate
-		}
-	}
-	return best, highest > 0
-}
-
-// chooseBest adopts the candidate that has shown the finding soonest. A single hit may be luck, and counts for less.
-func (s *shrinking) chooseBest(pool []candidate) error {
-	pool = slices.DeleteFunc(slices.Clone(pool), func(c candidate) bool { return s.tallyOf(c).hits == 0 })
-	if len(pool) == 0 {
-		return nil
-	}
-	estimate := func(c candidate) time.Duration {
-		t := s.tallyOf(c)
-		return (t.exposure + soon) / time.Duration(t.hits)
-	}
-	return s.adopt(slices.MinFunc(pool, func(a, b candidate) int { return cmp.Compare(estimate(a), estimate(b)) }))
-}
-
 func (s *shrinking) adopt(c candidate) error {
 	unchanged := s.found && s.best.key() == c.key()
 	s.best = c
@@ -343,79 +175,6 @@ func (s *shrinking) adopt(c candidate) error {
 		return nil
 	}
 	return s.Improved(s.result())
-}
-
-// reductions returns the candidates that are smaller than the best one, those that matter most to a reader first.
-func (s *shrinking) reductions() (all []reduction) {
-	c := s.best
-	if strings.Contains(c.workloads(), ",") { // that makes all further tries cheaper
-		focused := s.focused(c.withRound(c.round.ofMembers()), s.tallyOf(c).run)
-		if len(focused.round.steps) > 0 || len(c.round.steps) == 0 {
-			all = append(all, reduction{candidate: focused, id: "workloads"})
-		}
-	}
-	if len(c.round.steps) > fewSteps || c.isRandom() {
-		for i, w := range s.windowsOfHit(c) {
-			all = append(all, reduction{candidate: w, id: fmt.Sprint("window ", i, " of ", len(c.round.steps))})
-		}
-	}
-	all = append(all, c.fewerSteps()...)
-	for _, fewer := range eachWithout(strings.Split(c.workloads(), ",")) {
-		name := "the workload " + fewer.removed
-		all = append(all, reduction{s.withWorkloads(c, strings.Join(fewer.rest, ",")), name, name})
-	}
-	return slices.Concat(all, c.fewerNodes(), c.fewerSettings())
-}
-
-// fewSteps can be removed one by one.
-const fewSteps = 5
-
-// reduce removes parts while the rate holds. Each part gets one miss, and further ones only after all the others.
-func (s *shrinking) reduce(ctx context.Context) error {
-	for misses := 1; misses <= s.Tries-s.Need+1; {
-		all := s.reductions()
-		i := slices.IndexFunc(all, func(r reduction) bool {
-			t := cmp.Or(s.without[r.id], &tally{})
-			return t.tries-t.hits < misses
-		})
-		if i < 0 {
-			misses++
-			continue
-		}
-		if err := s.tryWithout(ctx, all[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// tryWithout tries a reduction until it misses, or becomes the best candidate.
-func (s *shrinking) tryWithout(ctx context.Context, r reduction) error {
-	meanTime := s.meanTime()
-	limit := max(leastLoad, 3*meanTime, r.round.shortestLoad(2))
-	if s.without[r.id] == nil {
-		s.without[r.id] = &tally{}
-	}
-	record := s.without[r.id]
-
-	for t := s.tallyOf(r.candidate); t.hits < s.Need || t.meanTime() > max(soon, meanTime); {
-		try, err := s.try(ctx, r.candidate, limit)
-		if err != nil {
-			return err
-		}
-		record.tries++
-		if try.Judged {
-			record.judged++
-		}
-		if try.Hit == "" || t.tries > s.Tries { // a late hit counts as a miss in the end
-			return nil
-		}
-		record.hits++
-	}
-	delete(s.without, r.id)
-	s.earlier.hits += s.tallyOf(s.best).hits
-	s.earlier.exposure += s.tallyOf(s.best).exposure
-	return errors.Join(s.adopt(r.candidate), s.releaseAllBut(s.tallyOf(s.best).hit))
 }
 
 // meanTime estimates the best candidate's mean time to the violation. It was chosen for its quick hits, so its own mean
@@ -460,7 +219,8 @@ func (s *shrinking) result() Result {
 		case record.hits > 0 || record.tries == 0:
 			r.Doubtful = append(r.Doubtful, smaller.part)
 		case record.judged > 0:
-			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, Rate{Tries: record.judged}))
+			without := Rate{Tries: record.judged}
+			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, without))
 		}
 	}
 	return r

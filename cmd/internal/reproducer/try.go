@@ -36,6 +36,8 @@ type Tester struct {
 	Exact bool
 	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.
 	KeepInconclusive bool
+	// Persistent goes on repeating even if no number of clean tries could rule out the finding.
+	Persistent bool
 	// Say, if set, receives a line for each try.
 	Say func(format string, args ...any)
 	// Others has the first run of each other finding, by its signature. Those runs are not discarded.
@@ -149,6 +151,9 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 	switch other := t.noteOthers(r, try.Dir, end.Summary); {
 	case try.Hit != "", other == "" && try.Blind != "" && t.KeepInconclusive:
 		return try, nil
+	case other == "" && end.Summary != nil && len(end.Summary.Exits) > 0 && t.Others[unexpectedExit] == "":
+		t.Others[unexpectedExit] = try.Dir
+		return try, nil
 	case other == "":
 		return try, t.Discard(dir)
 	default:
@@ -234,15 +239,18 @@ func (r Reproducer) Conditions() *reports.Conditions {
 	return c
 }
 
+// unexpectedExit stands in [Tester].Others for a node that has exited without a violation.
+const unexpectedExit = "an unexpected exit"
+
 // noteOthers returns another finding that a run is the first to have, or "".
 func (t *Tester) noteOthers(r Reproducer, dir string, s *reports.Summary) (first string) {
+	if t.Others == nil {
+		t.Others = map[string]string{}
+	}
 	for _, signature := range cmp.Or(s, &reports.Summary{}).Signatures {
 		isOwn := r.Finding == "" || SameBug(r.Finding, signature) || slices.Contains(s.Formerly[signature], r.Finding)
 		if isOwn || t.Others[signature] != "" {
 			continue
-		}
-		if t.Others == nil {
-			t.Others = map[string]string{}
 		}
 		t.Others[signature] = dir
 		first = cmp.Or(first, signature)

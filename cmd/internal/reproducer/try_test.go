@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -141,6 +142,22 @@ func TestAFindingWithoutAVariantStandsForAll(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Reproduced, answer.Verdict, answer.Why)
 	require.Empty(t, tester.Others)
+}
+
+func TestAPersistentRepeatNeedsNoRate(t *testing.T) {
+	tester := Tester{Runner: inTurn(t, append(slices.Repeat([]child.Ended{clean(nil)}, 99), invalid(finding))...)}
+	tester.Persistent = true
+	answer, err := tester.Repeat(t.Context(), []Reproducer{{Finding: finding}}, 100, nil)
+	require.NoError(t, err)
+	require.Equal(t, "reproduced: try 100 showed "+finding, answer.String())
+}
+
+func TestATryWithAnExitIsKept(t *testing.T) {
+	tester := Tester{Runner: inTurn(t, clean(func(s *reports.Summary) { s.Exits = []liveness.Exit{{Node: "n1"}} }))}
+	answer, err := tester.Repeat(t.Context(), []Reproducer{{Finding: finding}}, 20, nil)
+	require.NoError(t, err)
+	require.Equal(t, "cannot tell: n1 exited unexpectedly", answer.String())
+	require.DirExists(t, tester.Others[unexpectedExit])
 }
 
 func TestAnInconclusiveTryIsKeptOnRequest(t *testing.T) {

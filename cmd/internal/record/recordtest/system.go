@@ -196,7 +196,8 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 		anomaly := checking.Anomaly{Why: "<b>" + signature + "</b> happened."}
 		findings = append(findings, checking.Finding{Signature: signature, Anomaly: anomaly})
 	}
-	return record.Results{Summary: s, Results: []checking.Result{{Checker: "log", Verdict: s.Verdict, Reason: s.Reason, Findings: findings}}}
+	result := checking.Result{Checker: "log", Verdict: s.Verdict, Reason: s.Reason, Findings: findings}
+	return record.Results{Summary: s, Results: []checking.Result{result}}
 }
 
 // Check implements [record.System]. A run without results was cut short.
