@@ -141,7 +141,8 @@ func profileOf(flags map[string]string) string {
 }
 
 func (s Shrinker) tester(flags map[string]string) reproducer.Tester {
-	return reproducer.Tester{Runner: runner{s}, Exact: true, Pin: append(slices.Clip(s.Args), "--profile="+profileOf(flags))}
+	pin := append(slices.Clip(s.Args), "--profile="+profileOf(flags))
+	return reproducer.Tester{Runner: runner{s}, Exact: true, Pin: pin}
 }
 
 func (s Shrinker) run(ctx context.Context, args []string) (end child.Ended) {

@@ -59,12 +59,16 @@ func (s *shrinking) reduce(ctx context.Context) error {
 func (s *shrinking) tryWithout(ctx context.Context, r reduction) error {
 	meanTime := s.meanTime()
 	limit := max(leastLoad, 3*meanTime, r.round.shortestLoad(2))
+	slowest := max(soon, meanTime)
+	if len(r.round.steps) == len(s.best.round.steps) { // only the removal of steps is worth a much lower rate
+		slowest = min(slowest, max(2*meanTime, leastLoad/2))
+	}
 	if s.without[r.id] == nil {
 		s.without[r.id] = &tally{}
 	}
 	record := s.without[r.id]
 
-	for t := s.tallyOf(r.candidate); t.hits < s.Need || t.meanTime() > max(soon, meanTime); {
+	for t := s.tallyOf(r.candidate); t.hits < s.Need || t.meanTime() > slowest; {
 		try, err := s.try(ctx, r.candidate, limit)
 		if err != nil {
 			return err

@@ -96,9 +96,8 @@ func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reprodu
 	tester := s.Shrinker.Tester
 	tester.Exact = true // the base excuses only the signatures that it shows
 	tester.Pin = append(slices.Clip(s.Base.Pin), reproducer.WholeLoad)
-	tester.Runner = &record.Tries{
-		Dir: s.dir, Below: baseDir, Limit: 2 * s.Longest, Attempt: record.Attempt{Role: record.OfBase, Ignored: run.Avoided()},
-	}
+	attempt := record.Attempt{Role: record.OfBase, Ignored: run.Avoided()}
+	tester.Runner = &record.Tries{Dir: s.dir, Attempt: attempt, Below: baseDir, Limit: 2 * s.Longest}
 	most := baseTries
 	if rate := ways[0].Rate; rate.Hits > 0 {
 		most = min(rate.Needed(), 2*baseTries)
