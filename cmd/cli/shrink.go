@@ -110,7 +110,7 @@ func (f *shrinkFlags) print(w io.Writer, r reproducer.Result) {
 	if r.Rate.Tries == 0 {
 		out.Linef("The reproducer has shown %s, but there was no time to measure how often.", r.Hit.Hit)
 	} else {
-		out.Linef("The reproducer showed the bug in %d of %d fresh tries, last as %s.",
+		out.Linef("The reproducer showed the bug in %d of %d fresh tries. Its last hit was %s.",
 			r.Rate.Hits, r.Rate.Tries, r.Hit.Hit)
 	}
 	for _, part := range r.Necessary {
