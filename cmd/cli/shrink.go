@@ -53,7 +53,7 @@ the best reproducer so far.`,
 	return cmd
 }
 
-const findingUsage = "`signature` of the finding, if the run has several (default the one that its report explains)"
+const findingUsage = "`signature` of the finding, if the run has several (default the earliest)"
 
 func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	ctx, say := cmd.Context(), cmd.ErrOrStderr()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports/reportstest"
@@ -116,6 +117,21 @@ func TestAFaultLastsUntilTheElectionThatEndedIt(t *testing.T) {
 	require.Equal(t, []string{"every: 2.5s", "at 1s kill leader for 905ms or until leader-elected/5ms"}, scheduleOf(t, r))
 	r.timed = true
 	require.Equal(t, []string{"every: 1.6s", "at 1s kill leader for 405ms"}, scheduleOf(t, r))
+}
+
+func TestARunStandsForItsEarliestFinding(t *testing.T) {
+	violation := func(signature string, at time.Duration) checking.Result {
+		return checking.Result{Verdict: checking.Invalid, Findings: []checking.Finding{{Signature: signature, At: at}}}
+	}
+	results := []checking.Result{violation("a/at-the-end", 0), violation("b/late", 9), violation("c/early", 4)}
+	h := &newRecording(t).History
+	for given, want := range map[string]string{"": "c/early", "b/late": "b/late"} {
+		run, err := Of("", h, results, given)
+		require.NoError(t, err)
+		require.Equal(t, want, run.Seeded(Flags{}).Finding)
+	}
+	_, err := Of("", h, results, "d/none")
+	require.EqualError(t, err, "the run has no finding d/none, but a/at-the-end, b/late, c/early")
 }
 
 func TestStepsKeepTheirFailpoints(t *testing.T) {

@@ -59,7 +59,8 @@ func Open(dir, signature string) (*Run, error) {
 	return run, err
 }
 
-// Of returns a run for its finding with a signature or, if that is empty, for the one that its story tells.
+// Of returns a run for its finding with a signature or, if that is empty, for its earliest one. That is nearest to
+// the cause: later ones often need further luck.
 func Of(dir string, h *history.History, results []checking.Result, signature string) (*Run, error) {
 	result, err := resultWith(h, results, signature)
 	if err != nil {
@@ -79,27 +80,29 @@ func Of(dir string, h *history.History, results []checking.Result, signature str
 }
 
 // resultWith returns an invalid result with only the finding that [Of] describes.
-func resultWith(h *history.History, results []checking.Result, signature string) (checking.Result, error) {
+func resultWith(h *history.History, results []checking.Result, signature string) (first checking.Result, _ error) {
 	var all []string
-	worst := story.Of(h, results)
+	at := func(f checking.Finding) time.Duration { return cmp.Or(f.At, history.Never) }
 	for _, result := range results {
 		for _, f := range result.Violations(h) {
 			f.Signature = cmp.Or(f.Signature, result.Checker)
-			isWorst := result.Checker == worst.Checker && f.Anomaly.Name == worst.Anomaly
-			if signature == "" && isWorst || f.HasSignature(signature) {
-				result.Verdict = checking.Invalid
-				result.Findings = []checking.Finding{f}
-				return result, nil
-			}
 			all = append(all, f.Signature)
+			wanted := signature == "" || f.HasSignature(signature)
+			if wanted && (first.Findings == nil || at(f) < at(first.Findings[0])) {
+				first = result
+				first.Findings = []checking.Finding{f}
+			}
 		}
 	}
-	if all == nil {
-		return checking.Result{}, errors.New("the run has no violation")
-	}
+
 	slices.Sort(all)
-	return checking.Result{}, fmt.Errorf("the run has no finding %s, but %s", signature,
-		strings.Join(slices.Compact(all), ", "))
+	switch {
+	case all == nil:
+		return first, errors.New("the run has no violation")
+	case first.Findings == nil:
+		return first, fmt.Errorf("the run has no finding %s, but %s", signature, strings.Join(slices.Compact(all), ", "))
+	}
+	return first, nil
 }
 
 // Avoided returns the signatures of the known bugs that the run avoided. A schedule no longer avoids them.
