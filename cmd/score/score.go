@@ -18,6 +18,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -139,7 +140,7 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 		return err
 	}
 	s.Limit = r.Limit
-	scores := record.Scores{Score: s, Path: r.Out, System: r.System}
+	scores := scorerecord.Scores{Score: s, Path: r.Out, System: r.System}
 	if r.System == nil {
 		scores.System = record.Machine{Program: r.Program}
 	}
@@ -193,7 +194,7 @@ func overBudget(plan []score.Planned) (marked []score.Planned) {
 
 // run executes one run. An error means that it could not be recorded, and was not started.
 func (r Runner) run(
-	ctx context.Context, scores record.Scores, c Cell, p score.Planned,
+	ctx context.Context, scores scorerecord.Scores, c Cell, p score.Planned,
 ) (run score.Run, setUp bool, err error) {
 	if r.searches(c) {
 		return r.search(ctx, scores, c, p)

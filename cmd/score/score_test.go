@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/child/childtest"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
@@ -109,7 +110,9 @@ func TestRun(t *testing.T) {
 
 // runOne returns the result of a run, which must get as far as its load.
 func runOne(t *testing.T, r Runner, c Cell) score.Run {
-	scores := record.Scores{Score: &score.Score{Limit: r.Limit}, Path: r.Out, System: record.Machine{Program: r.Program}}
+	scores := scorerecord.Scores{
+		Score: &score.Score{Limit: r.Limit}, Path: r.Out, System: record.Machine{Program: r.Program},
+	}
 	run, setUp, err := r.run(t.Context(), scores, c, r.Planned(c)[0])
 	require.NoError(t, err)
 	require.True(t, setUp)

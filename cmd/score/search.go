@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -33,7 +34,7 @@ func (c Cell) SearchArgs() []string {
 // search makes a search, and counts it as one run. Its time to detection includes the set-up and the checking of all
 // its runs.
 func (r Runner) search(
-	ctx context.Context, scores record.Scores, c Cell, p score.Planned,
+	ctx context.Context, scores scorerecord.Scores, c Cell, p score.Planned,
 ) (sum score.Run, setUp bool, err error) {
 	dir, err := scores.BeginSearch(p)
 	if err != nil {

@@ -14,8 +14,7 @@
 // An output cannot be wrongly green, because a planned run counts as not run until an attempt of it has ended, and an
 // output that cannot be replaced is removed.
 //
-// A score's runs are observed, recovered and classified by the same code. But a score measures a rate, which the worst
-// of several attempts would bias, so [Scores] has its own rule for combining them.
+// [Observe] and [Examine] apply the same rules to runs that belong to no record.
 package record
 
 import (

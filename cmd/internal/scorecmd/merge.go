@@ -14,14 +14,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
 // begin loads the score in the output directory, or creates one, and merges the other scores into it.
 func (f *Flags) begin(
 	cmd *cobra.Command, paths []string, plan []score.Planned, former *score.Score,
-) (record.Scores, error) {
+) (scorerecord.Scores, error) {
 	s, err := f.resume(cmd.Context(), cmd.ErrOrStderr(), plan)
 	if err != nil {
 		return s, err
@@ -41,12 +41,12 @@ func (f *Flags) begin(
 	if f.attempts != "" {
 		return s, f.mergeAttempts(cmd.ErrOrStderr(), s, parts, plan)
 	}
-	return s, join(s, parts, record.ByUser)
+	return s, join(s, parts, scorerecord.ByUser)
 }
 
 // resume loads the score in the output directory. The result is empty if there is none.
-func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned) (record.Scores, error) {
-	s, err := record.ReadScores(f.System, f.out)
+func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned) (scorerecord.Scores, error) {
+	s, err := scorerecord.Read(f.System, f.out)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return s, nil
@@ -67,13 +67,13 @@ func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned)
 }
 
 // describe says what a new score measures. As far as the flags do not plan its runs, the first part decides that.
-func (f *Flags) describe(s *score.Score, parts []record.Scores, targetGiven bool) {
+func (f *Flags) describe(s *score.Score, parts []scorerecord.Scores, targetGiven bool) {
 	s.Started = time.Now()
 	s.Build = sunder.BuildInfo()
 	s.Limit = f.limit
 	s.Target = f.target
 
-	i := slices.IndexFunc(parts, record.Scores.Described)
+	i := slices.IndexFunc(parts, scorerecord.Scores.Described)
 	if i < 0 {
 		return
 	}
@@ -93,7 +93,7 @@ func (f *Flags) describe(s *score.Score, parts []record.Scores, targetGiven bool
 }
 
 // readParts returns the scores at the paths, or those of --attempts with the oldest first.
-func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Planned) ([]record.Scores, error) {
+func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Planned) ([]scorerecord.Scores, error) {
 	if f.attempts != "" {
 		entries, err := os.ReadDir(f.attempts)
 		if err != nil {
@@ -106,9 +106,9 @@ func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Plan
 		}
 	}
 
-	var parts []record.Scores
+	var parts []scorerecord.Scores
 	for _, path := range paths {
-		part, err := record.ReadScores(f.System, path)
+		part, err := scorerecord.Read(f.System, path)
 		killedEarly := f.attempts != "" && errors.Is(err, fs.ErrNotExist)
 		if err != nil && !killedEarly {
 			return nil, err
@@ -120,12 +120,12 @@ func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Plan
 	}
 
 	if f.attempts != "" {
-		slices.SortStableFunc(parts, func(a, b record.Scores) int { return a.Started.Compare(b.Started) })
+		slices.SortStableFunc(parts, func(a, b scorerecord.Scores) int { return a.Started.Compare(b.Started) })
 	}
 	return parts, nil
 }
 
-func join(s record.Scores, parts []record.Scores, by record.Retry) error {
+func join(s scorerecord.Scores, parts []scorerecord.Scores, by scorerecord.Retry) error {
 	for _, part := range parts {
 		if err := s.Join(part, by); err != nil {
 			return fmt.Errorf("cannot merge %s: %w", part.Path, err)
@@ -136,9 +136,11 @@ func join(s record.Scores, parts []record.Scores, by record.Retry) error {
 
 // mergeAttempts fills a new score with the runs of all attempts. A planned run that none of them has becomes a run
 // without a verdict, so that a missing or unfinished shard fails the score.
-func (f *Flags) mergeAttempts(say io.Writer, s record.Scores, attempts []record.Scores, plan []score.Planned) error {
+func (f *Flags) mergeAttempts(
+	say io.Writer, s scorerecord.Scores, attempts []scorerecord.Scores, plan []score.Planned,
+) error {
 	s.Plan(plan...)
-	if err := join(s, attempts, record.ByScheduler); err != nil {
+	if err := join(s, attempts, scorerecord.ByScheduler); err != nil {
 		return fmt.Errorf("--attempts: %w; all shards and this command need the same flags", err)
 	}
 

@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	scoring "github.com/sunder-dev/sunder/cmd/score"
@@ -165,7 +166,7 @@ func (f *Flags) listRunning(cmd *cobra.Command, former *score.Score) error {
 }
 
 // makeRuns makes the runs that the score lacks.
-func (f *Flags) makeRuns(cmd *cobra.Command, runner scoring.Runner, cells []scoring.Cell, s record.Scores) error {
+func (f *Flags) makeRuns(cmd *cobra.Command, runner scoring.Runner, cells []scoring.Cell, s scorerecord.Scores) error {
 	if err := f.prepare(cmd, cells, s); err != nil {
 		return err
 	}
@@ -203,7 +204,7 @@ func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended fu
 }
 
 // prepare records which servers the score tests, and builds those of the missing runs.
-func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s record.Scores) error {
+func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s scorerecord.Scores) error {
 	for _, c := range onePerServer(cells) {
 		tested, err := f.Tested(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr())
 		if err != nil {

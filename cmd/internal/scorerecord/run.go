@@ -1,4 +1,4 @@
-package record
+package scorerecord
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -65,10 +66,10 @@ func (s Scores) Run(
 		return score.Run{}, child.Ended{}, err
 	}
 
-	seen := observe(ctx, s.System, dir, args, limit)
-	e := s.examine(ctx, filepath.Base(dir))
-	run := s.judge(p, filepath.Base(dir), e, &seen)
-	if e.rechecked {
+	seen := record.Observe(ctx, s.System, dir, args, limit)
+	s.noteDamage(filepath.Base(dir), seen)
+	run := s.judge(p, filepath.Base(dir), seen)
+	if seen.Rechecked {
 		if err := s.System.Sweep(context.WithoutCancel(ctx), dir); err != nil {
 			run.Why += fmt.Sprintf("; clean up: %v; run 'sunder clean'", err)
 		}
@@ -77,13 +78,13 @@ func (s Scores) Run(
 	if !exists(dir) {
 		run.Dir = ""
 	}
-	return run, seen.Ended, nil
+	return run, seen.Process, nil
 }
 
 // JudgeInSearch returns the result of one process of the search in the subdirectory below.
 func (s Scores) JudgeInSearch(ctx context.Context, p score.Planned, below string, end child.Ended) score.Run {
 	dir := filepath.Join(below, end.Dir)
-	return s.judge(p, dir, examine(ctx, s.System, filepath.Join(s.Path, dir)), &process{Ended: end})
+	return s.judge(p, dir, record.Examine(ctx, s.System, filepath.Join(s.Path, dir), &end))
 }
 
 // End records the result of an attempt. Only then does it remove a directory that needs no inspection.
@@ -110,19 +111,17 @@ func topDir(path string) string {
 }
 
 // judge translates the end of the process in a subdirectory into the terms of a score.
-func (s Scores) judge(p score.Planned, dir string, e evidence, seen *process) score.Run {
-	end := classify(reports.ExpectValid, e, seen)
+func (s Scores) judge(p score.Planned, dir string, seen record.Observation) score.Run {
+	end := seen.End
 	run := brokenRun(p)
 	run.Dir = dir
 	run.Why = strings.TrimSpace(end.Why + "\n" + end.Exits)
-	if seen != nil {
-		run.CPU = seen.CPU
-	}
+	run.CPU = seen.Process.CPU
 	if end.Status == reports.Broken || end.Status == reports.NotRun {
 		return run
 	}
 
-	summary := e.results.Summary
+	summary := seen.Results.Summary
 	run.Status = scoreStatus(p, end, summary)
 	if run.Status != score.Unsure { // the others need no remedy
 		run.Why = strings.TrimSpace(summary.Why + "\n" + end.Exits)
@@ -140,7 +139,7 @@ func (s Scores) judge(p score.Planned, dir string, e evidence, seen *process) sc
 
 	switch h, _, err := history.ReadDir(filepath.Join(s.Path, dir)); {
 	case err == nil:
-		explain(&run, p, e.results.Results, h)
+		explain(&run, p, seen.Results.Results, h)
 	case run.Status != score.Alarm:
 		run.Status = score.Broken
 		run.Why = fmt.Sprintf("read the history: %v", err)
@@ -148,7 +147,7 @@ func (s Scores) judge(p score.Planned, dir string, e evidence, seen *process) sc
 	return run
 }
 
-func scoreStatus(p score.Planned, end End, summary reports.Summary) score.Status {
+func scoreStatus(p score.Planned, end record.End, summary reports.Summary) score.Status {
 	bugExplains := p.Bug != "" && !summary.Unrelated
 	switch {
 	case end.Status == reports.Failed && bugExplains:

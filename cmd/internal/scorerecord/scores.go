@@ -1,4 +1,8 @@
-package record
+// Package scorerecord keeps the record of a score: its planned runs, their attempts and their results.
+//
+// Package record observes, recovers and classifies the runs, as it does those of suites and searches. But a score
+// measures a rate, which the worst of several attempts would bias, so [Scores] has its own rule for combining them.
+package scorerecord
 
 import (
 	"errors"
@@ -7,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
@@ -16,7 +21,7 @@ import (
 type Scores struct {
 	*score.Score
 	Path   string
-	System System
+	System record.System
 }
 
 // runKey identifies a run within a score.
@@ -100,8 +105,8 @@ func (s Scores) Plan(runs ...score.Planned) {
 
 // Identify adds facts to what the score has tested, unless they contradict it. A fact that only one side has belongs to
 // a profile that the other lacks.
-func (s Scores) Identify(tested Identity) error {
-	all := Identity{}
+func (s Scores) Identify(tested record.Identity) error {
+	all := record.Identity{}
 	maps.Copy(all, s.Tested)
 	for _, key := range slices.Sorted(maps.Keys(tested)) {
 		if own, known := all[key]; known && own != tested[key] {

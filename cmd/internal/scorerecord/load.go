@@ -1,4 +1,4 @@
-package record
+package scorerecord
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
@@ -21,9 +22,9 @@ import (
 // damagedScoreFile is the name under which a damaged file is kept.
 const damagedScoreFile = score.File + ".damaged"
 
-// ReadScores reads a score from its file or its directory. Damage is not an error, but part of the score. If there is
+// Read reads a score from its file or its directory. Damage is not an error, but part of the score. If there is
 // no file, it returns an empty score and [fs.ErrNotExist].
-func ReadScores(sys System, path string) (Scores, error) {
+func Read(sys record.System, path string) (Scores, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, score.File)
 	}
@@ -63,7 +64,7 @@ func (s Scores) Recover(ctx context.Context, plan []score.Planned) error {
 		return nil
 	}
 
-	names, err := subdirs(s.Path)
+	names, err := record.Subdirs(s.Path)
 	if err != nil {
 		s.damage(".", err.Error())
 	}
@@ -89,7 +90,7 @@ func (s Scores) runDirs(name string) (dirs []string) {
 		return []string{name}
 	}
 
-	below, err := subdirs(filepath.Join(s.Path, name))
+	below, err := record.Subdirs(filepath.Join(s.Path, name))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.damage(name, err.Error())
 	}
@@ -107,9 +108,10 @@ func (s Scores) RecoverAttempt(ctx context.Context, p score.Planned) error {
 			return err
 		}
 
-		e := s.examine(ctx, dir)
-		run := s.judge(p, dir, e, nil)
-		serverExited := run.Status == score.Unsure && len(e.results.Summary.Exits) > 0
+		seen := record.Examine(ctx, s.System, filepath.Join(s.Path, dir), nil)
+		s.noteDamage(dir, seen)
+		run := s.judge(p, dir, seen)
+		serverExited := run.Status == score.Unsure && len(seen.Results.Summary.Exits) > 0
 		if run.Status == score.Alarm || serverExited {
 			s.count(run, ByUser)
 		}
@@ -117,30 +119,28 @@ func (s Scores) RecoverAttempt(ctx context.Context, p score.Planned) error {
 	return nil
 }
 
-// examine is the function of that name for a subdirectory. Damage may hide a false alarm, so it is recorded.
-func (s Scores) examine(ctx context.Context, dir string) evidence {
-	e := examine(ctx, s.System, filepath.Join(s.Path, dir))
-	if e.damage != nil {
-		s.damage(dir, e.damage.Error())
+// noteDamage records the damage of the run in a subdirectory, because it may hide a false alarm.
+func (s Scores) noteDamage(dir string, seen record.Observation) {
+	if seen.Damage != nil {
+		s.damage(dir, seen.Damage.Error())
 	}
-	return e
 }
 
 // adopt counts the false alarm of a run that the file does not name, unless another command has made that run.
 func (s Scores) adopt(ctx context.Context, dir string, plan []score.Planned) {
-	e := examine(ctx, s.System, filepath.Join(s.Path, dir))
-	if isRun := exists(filepath.Join(s.Path, dir, history.TestFile)); isRun && e.damage != nil {
-		s.damage(dir, e.damage.Error())
+	seen := record.Examine(ctx, s.System, filepath.Join(s.Path, dir), nil)
+	if isRun := exists(filepath.Join(s.Path, dir, history.TestFile)); isRun {
+		s.noteDamage(dir, seen)
 	}
-	if e.results == nil {
+	if seen.Results == nil {
 		return
 	}
 
-	p, ours := s.plannedAs(dir, e.results.Summary, plan)
+	p, ours := s.plannedAs(dir, seen.Results.Summary, plan)
 	if !ours {
 		return
 	}
-	if run := s.judge(p, dir, e, nil); run.Status == score.Alarm {
+	if run := s.judge(p, dir, seen); run.Status == score.Alarm {
 		s.count(run, ByUser)
 	}
 }
@@ -193,4 +193,9 @@ func (s Scores) Resume(ctx context.Context, plan []score.Planned, warn func(erro
 		}
 	}
 	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }
