@@ -47,6 +47,7 @@ func TestJUnit(t *testing.T) {
 	require.Equal(t, []int{5, 1, 3, 0}, []int{read.Tests, read.Failures, read.Errors, read.Suites[0].Skipped})
 	cases := read.Suites[0].Cases
 	require.Len(t, cases, 5)
+	require.Equal(t, "raft_local", cases[0].Class, "Jenkins splits a class at its last dot")
 	require.Nil(t, cases[0].Failure)
 	require.Nil(t, cases[0].Error)
 	require.Equal(t, "a violation was expected, and none was found", cases[1].Failure.Message)

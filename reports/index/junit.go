@@ -69,7 +69,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 	for _, o := range s.Outcomes {
 		c := junitCase{
 			Name:  printable(cmp.Or(o.ID, o.Name)),
-			Class: printable(o.Class),
+			Class: strings.ReplaceAll(printable(o.Class), ".", "_"), // Jenkins takes a dot for the end of a package
 			Time:  junitTime(o.Took),
 			Out:   printable("run it again: " + o.Command),
 		}
