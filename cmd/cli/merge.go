@@ -39,6 +39,9 @@ that it had in any of them. The exit codes are those of 'sunder suite'.`,
 			if err != nil {
 				return usageUnlessInterrupted(cmd, err)
 			}
+			if err := record.CheckMerge(out, parts); err != nil {
+				return cmdline.Usage(cmd, err)
+			}
 			earlier := nights.open(cmd, a, false)
 			defer nights.close()
 			result, err := search.Merge(cmd.Context(), a.system(), earlier, out, parts, display(cmd, out, cmdline.Text))

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -88,4 +89,19 @@ func TestMergeLosesNothing(t *testing.T) {
 	code, stdout, _ = typed(t, "merge", filepath.Join(t.TempDir(), "x"), spoiled)
 	require.Equal(t, child.Error, code)
 	require.Contains(t, stdout, `has the unknown status "crashed"`)
+}
+
+func TestMergeRefusesToWriteIntoAPart(t *testing.T) {
+	part := leave(t, 0, 0, reports.Passed)
+	out, memory := filepath.Join(part, "merged"), filepath.Join(t.TempDir(), "memory")
+	code, _, stderr := typed(t, "merge", out, part, "--memory", memory)
+	require.Equal(t, child.Usage, code)
+	require.Contains(t, stderr, "must not contain each other")
+
+	parts, err := suite.ReadParts([]string{part})
+	require.NoError(t, err)
+	_, err = suite.Merge(out, parts)
+	require.ErrorContains(t, err, "must not contain each other")
+	require.NoDirExists(t, out)
+	require.NoDirExists(t, memory)
 }

@@ -25,15 +25,20 @@ func ReadParts(dirs []string) (parts []Part, err error) {
 }
 
 // Merge copies the run directories of the parts to out, and combines their outcomes. A test that ran in several
-// attempts of a shard gets its worst outcome, so that a retry cannot hide a failure.
+// attempts of a shard gets its worst outcome, so that a retry cannot hide a failure. It is an error if out and a part
+// contain each other.
 func Merge(out string, parts []Part) (joined reports.Suite, err error) {
-	d, err := record.Open(context.Background(), record.Machine{}, out)
-	if err != nil {
-		return joined, err
-	}
 	var loaded []record.Part
 	for _, p := range parts {
 		loaded = append(loaded, p.part)
+	}
+	if err := record.CheckMerge(out, loaded); err != nil {
+		return joined, err
+	}
+
+	d, err := record.Open(context.Background(), record.Machine{}, out)
+	if err != nil {
+		return joined, err
 	}
 	joined = d.Merge(context.Background(), loaded, nil, nil).Suite
 	return joined, d.Close()

@@ -85,9 +85,50 @@ func expand(dir string) []string {
 	return below
 }
 
+// CheckMerge returns an error if the output directory, which need not exist, overlaps a part. A merge would then copy
+// its own copies, or write over its input.
+func CheckMerge(out string, parts []Part) error {
+	for _, p := range parts {
+		if contains(p.Dir, out) || contains(out, p.Dir) {
+			return fmt.Errorf("the output directory %s and the part %s must not contain each other", out, p.Dir)
+		}
+	}
+	return nil
+}
+
+// contains reports whether path is dir or lies below it. It compares files, because links give them several names.
+func contains(dir, path string) bool {
+	top, err := os.Stat(dir)
+	if err != nil {
+		return false
+	}
+	for !exists(path) && path != filepath.Dir(path) {
+		path = filepath.Dir(path)
+	}
+
+	var below fs.FileInfo
+	for ; ; path += "/.." { // filepath.Join would remove a link instead of following it
+		info, err := os.Stat(path)
+		if err != nil || os.SameFile(info, below) { // the root is its own parent
+			return false
+		}
+		if os.SameFile(info, top) {
+			return true
+		}
+		below = info
+	}
+}
+
 // Merge makes the directory's record the concatenation of the parts', and copies their runs. It then calls more, which
-// may write further files, and ends like [Dir.Finish]. more and show may be nil.
+// may write further files, and ends like [Dir.Finish]. more and show may be nil. If [CheckMerge] fails, Merge writes
+// nothing, and the result has that error.
 func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, show func(Result)) Result {
+	if err := CheckMerge(d.Path, parts); err != nil {
+		refused := Record{Merged: true}
+		refused.Problems = append(refused.Problems, Problem("merge", err))
+		return refused.Result()
+	}
+
 	merged := Record{Merged: true}
 	taken := map[string]bool{}
 	moves := make([]move, len(parts))
