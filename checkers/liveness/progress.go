@@ -33,6 +33,9 @@ const electionShare = 0.2
 // minRatePeriod is the minimum period over which a rate is meaningful.
 const minRatePeriod = time.Second
 
+// warmUp is how long a new cluster may take to reach the minimum rate. Random faults wait as long for it.
+const warmUp = 5 * time.Second
+
 func (p progress) Check(_ context.Context, h *history.History) checking.Result {
 	notes, excuses := h.Notes(), excuse.For(h)
 	var found vetoes

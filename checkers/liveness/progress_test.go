@@ -18,6 +18,7 @@ type runSpec struct {
 	test                  history.Test
 	faults                []faultSpec
 	perSecond             int
+	slowStart             int  // for this many seconds, the load begins with 34 calls a second
 	duringReads           int  // per second, during a fault
 	quiet                 bool // few calls succeed during a fault
 	lastReads             map[string][]string
@@ -109,8 +110,13 @@ func (r runSpec) history(t *testing.T) *history.History {
 		return h
 	}
 	say(history.FPhase, history.PhaseLoad)
+	for range r.slowStart {
+		second(17, 17)
+	}
 	for id, f := range r.faults {
-		second(r.perSecond/2, r.perSecond/2)
+		if id > 0 || r.slowStart == 0 {
+			second(r.perSecond/2, r.perSecond/2)
+		}
 		invoke := fmt.Sprintf(`{"id":%d,"fault":%s,"randomized":%t,"step":%d}`, id, f.what, f.random, f.step)
 		nemesis(history.Invoke, f.f, invoke, "")
 		now++
@@ -281,6 +287,19 @@ func TestProgressCountsOnlyCallsUnderFaults(t *testing.T) {
 	r.faults, r.duringReads, r.test.MinRate = r.faults[:1], 0, 1
 	r.perSecond = 16
 	require.Contains(t, checktest.Check(t, "progress", r.history(t)).Why, "only 8 operations succeeded between the first fault and the last heal")
+}
+
+// A schedule may put its first fault into the cluster's warm-up.
+func TestRateIsNotJudgedFromTheWarmUpAlone(t *testing.T) {
+	for seconds, want := range map[int]string{
+		1: "all confirmed; 34 operations succeeded before",
+		4: "all confirmed; 136 operations succeeded before",
+		5: "only 170 operations succeeded before the first fault in the 5.0 s",
+	} {
+		r := passingRun()
+		r.slowStart = seconds
+		require.Contains(t, checktest.Check(t, "progress", r.history(t)).Why, want)
+	}
 }
 
 // No progress is required while all members are down.

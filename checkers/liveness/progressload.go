@@ -47,10 +47,16 @@ func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
 		during = tooFew(n.during, quorate, electionShare*floor, " between the first fault and the last heal",
 			advice(e.first, e.last, ", or use shorter faults (--hold)"))
 	}
+	// The first calls meet new connections and cold caches, and a schedule does not wait for them as random faults do.
+	// A short start therefore needs only minCalls. Its rate still counts as part of the whole load's.
+	start := length(parts, interval{span.from, e.first})
+	startFloor := floor
+	if start < warmUp {
+		startFloor = 0
+	}
 	for _, why := range []string{
 		tooFew(n.served, length(parts, span), floor, "", advice(span.from, span.to, "")),
-		tooFew(n.before, length(parts, interval{span.from, e.first}), floor, " before the first fault",
-			advice(span.from, e.first, "")),
+		tooFew(n.before, start, startFloor, " before the first fault", advice(span.from, e.first, "")),
 		during,
 		tooFew(n.after, length(parts, interval{min(n.again, span.to), span.to}), floor, " after the last heal",
 			advice(e.last, span.to, ", or --time-limit")),
