@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -19,7 +20,8 @@ type Figure struct {
 	// Unit is "s", "/s" or empty.
 	Unit string `json:"unit,omitempty"`
 	// Noise is the standard deviation of the figure within each side: among the runs of the same test case in the same
-	// directory. Runs is their number. Noise is 0 if there are fewer than three.
+	// directory. Runs is their number. Noise is 0 if there are fewer than three. It leaves out an outlier, such as a
+	// run that collapsed, whose value is then in Caveat.
 	Noise float64 `json:"noise,omitempty"`
 	Runs  int     `json:"runs"`
 	// Caveat qualifies the values. Incomparable says that they were not measured alike, or that one is missing.
@@ -107,7 +109,7 @@ func siblings(dir string, run Summary) (all []Summary) {
 func compareRuns(a, b []Summary, sides [][]Summary) (all []Figure) {
 	for _, f := range figures {
 		figure := Figure{Name: f.name, Unit: f.unit, A: mean(a, f.of), B: mean(b, f.of)}
-		figure.Noise, figure.Runs = pooledDeviation(sides, f.of)
+		figure.estimateNoise(sides, f.of)
 		figure.Superseded = f.name == supersededFigure
 		all = append(all, figure)
 	}
@@ -136,7 +138,7 @@ func compareFailover(name string, a, b []Summary, sides [][]Summary, of func(Sum
 	for _, side := range sides {
 		alike = append(alike, timedLike(model, side))
 	}
-	f.Noise, f.Runs = pooledDeviation(alike, of)
+	f.estimateNoise(alike, of)
 	return f
 }
 
@@ -160,13 +162,58 @@ func mean(runs []Summary, of func(Summary) float64) float64 {
 	return m
 }
 
+// An outlier is more than outlierDeviations standard deviations of all other runs away from the median of its side.
+// A few runs often agree by chance, so it must also be below outlierFall or above outlierRise times that median. The
+// rise is the larger factor, because durations have long tails.
+const (
+	outlierDeviations = 6
+	outlierFall       = 0.5
+	outlierRise       = 3
+)
+
+// estimateNoise sets Noise and Runs. One collapsed run among three raises the standard deviation by more than it moves
+// the mean, and so would hide itself. An outlier therefore counts only for the mean.
+func (f *Figure) estimateNoise(sides [][]Summary, of func(Summary) float64) {
+	for _, side := range sides {
+		f.Runs += len(side)
+	}
+	if !f.HasNoise() {
+		return
+	}
+	f.Noise = pooledDeviation(sides, of)
+
+	step := 0.0
+	if f.Unit == "" {
+		step = 1 // small counts are often equal
+	}
+	for i, side := range sides {
+		if len(side) < leastNoise {
+			continue
+		}
+		side = slices.SortedFunc(slices.Values(side), func(x, y Summary) int { return cmp.Compare(of(x), of(y)) })
+		median := of(side[len(side)/2])
+		for _, end := range []int{0, len(side) - 1} {
+			others := slices.Clone(sides)
+			others[i] = slices.Delete(slices.Clone(side), end, end+1)
+			noise := pooledDeviation(others, of)
+
+			value := of(side[end])
+			large := value < outlierFall*median || value > outlierRise*median
+			if large && math.Abs(value-median) > outlierDeviations*max(noise, step) {
+				f.Noise = noise
+				f.Caveat = strings.TrimPrefix(f.Caveat+"; one run is an outlier, with "+f.Text(value), "; ")
+				return
+			}
+		}
+	}
+}
+
 // pooledDeviation returns the standard deviation of runs from the mean of their own side, so that a difference between
-// the sides does not count as noise. It also returns the number of runs.
-func pooledDeviation(sides [][]Summary, of func(Summary) float64) (deviation float64, runs int) {
+// the sides does not count as noise. Some side must have two runs.
+func pooledDeviation(sides [][]Summary, of func(Summary) float64) float64 {
 	squares := 0.0
 	freedom := 0
 	for _, side := range sides {
-		runs += len(side)
 		freedom += max(len(side)-1, 0)
 
 		m := mean(side, of)
@@ -175,10 +222,7 @@ func pooledDeviation(sides [][]Summary, of func(Summary) float64) (deviation flo
 			squares += d * d
 		}
 	}
-	if runs < leastNoise {
-		return 0, runs
-	}
-	return math.Sqrt(squares / float64(freedom)), runs
+	return math.Sqrt(squares / float64(freedom))
 }
 
 // Text formats a value of the figure with its unit.

@@ -20,7 +20,8 @@ func newCompareCommand(a app) *cobra.Command {
 		Short: "Compare verdicts, throughput and recovery of two runs or suites",
 		Long: `Compare two runs, given their directories. A difference of more than two
 standard deviations is marked. The standard deviation is estimated within each
-side, from other runs of the same test in the same parent directory.
+side, from other runs of the same test in the same parent directory. An
+outlier, such as a run that collapsed, is named and does not count as variation.
 
 Given the directories of two suites, such as two nights, compare the means of
 each test case over its seeds.`,
