@@ -81,7 +81,8 @@ jobs:
           SEED: ${{ inputs.seed || format('{0}00', github.run_number) }} # so that no two nights share a seed
         run: |
           seed=$(.github/seed "$SEED")
-          bin/sunder suite "$SUITE" --seed "$seed" --shard '${{ matrix.shard }}/4' --time-budget 90m \
+          # With exec, the signal that cancels the job reaches sunder. The merge completes a run that is cut short.
+          exec bin/sunder suite "$SUITE" --seed "$seed" --shard '${{ matrix.shard }}/4' --time-budget 90m \
             --memory memory -o 'shard-${{ matrix.shard }}'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()
@@ -144,6 +145,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     permissions:
+      actions: read # to find the memory if the cache fails
       contents: read
       issues: write # one for each finding
     steps:
@@ -219,6 +221,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
+      actions: read # to find the memory if the cache fails
       contents: read
       issues: write # one for each finding
     outputs:
@@ -238,10 +241,17 @@ jobs:
           name: gallery
           path: gallery
       - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        id: cached
         with:
           path: memory
           key: memory-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: memory-
+      - name: Fall back on the last artifact of the memory
+        id: recall
+        if: ${{ !steps.cached.outputs.cache-matched-key }}
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: .github/actions/suite/recall memory memory memory- || echo lost=true >>"$GITHUB_OUTPUT"
       - run: make build
       - name: Merge the shards, and add the night to the memory
         id: night
@@ -249,10 +259,17 @@ jobs:
           mkdir -p shards # if no shard left anything, that is tonight's error
           bin/sunder merge --memory memory night shards
       - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
-        if: always() && steps.night.outcome != 'skipped'
+        if: always() && steps.night.outcome != 'skipped' && !steps.recall.outputs.lost
         with:
           path: memory
           key: memory-${{ github.run_id }}-${{ github.run_attempt }}
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: always() && steps.night.outcome != 'skipped' && !steps.recall.outputs.lost
+        with:
+          name: memory
+          path: memory
+          overwrite: true # that of an earlier attempt
+          retention-days: 3
       - name: Open an issue for each finding
         if: always() && steps.night.outcome != 'skipped'
         env:
@@ -261,7 +278,7 @@ jobs:
         run: .github/actions/suite/issues night "$RUN"
       - name: Make a site of the memory and the gallery
         id: site
-        if: always() && steps.night.outcome != 'skipped'
+        if: always() && steps.night.outcome != 'skipped' && !steps.recall.outputs.lost
         run: |
           mv memory pages
           if [ -d gallery ]; then mv gallery pages; fi
@@ -271,6 +288,9 @@ jobs:
         with:
           path: pages
           retention-days: 14
+      - name: Fail if the night ran without its memory
+        if: always() && steps.recall.outputs.lost == 'true'
+        run: echo "::error::The memory could not be restored, and was left as it is." && exit 255
   pages:
     needs: report
     # A new repository has no Pages. docs/project/contributing.md says how to turn this job on.

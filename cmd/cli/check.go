@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/memory"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -102,22 +103,36 @@ The report directory of one of etcd's robustness tests is read as well.`,
 func newReportCommand(a app) *cobra.Command {
 	check := checkflags.Flags{}
 	var verbose bool
+	var memoryDir string
+	var memoryLimit uint32
 	cmd := &cobra.Command{
 		Use:   "report DIR",
 		Short: "Check a recorded run again and rewrite its report",
 		Long: `Check a recorded run again, and rewrite its report and the index next to it.
 For a directory that contains runs or suites, rewrite the index. A suite or
-search that was killed gets its final result, which includes its last run.`,
+search that was killed gets its final result, which includes its last run. With
+--memory, so does the memory that it used.`,
 		Example: `  sunder report runs/latest
   sunder report runs     # writes runs/index.html`,
 		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			remembers := cmd.Flags().Changed("memory") || cmd.Flags().Changed("memory-limit")
+			if remembers && (memoryDir == "" || memoryLimit == 0 || !record.Exists(args[0])) {
+				return cmdline.Usage(cmd,
+					errors.New("a memory needs --memory, a --memory-limit above 0, and the directory of a suite or search"))
+			}
 			if hasRuns(args[0]) {
 				cmd.Flags().Visit(func(f *pflag.Flag) {
-					console.Warn(cmd.ErrOrStderr(), "--"+f.Name,
-						[]string{"it has no effect on an index; name one run to check it again"})
+					if !strings.HasPrefix(f.Name, "memory") {
+						console.Warn(cmd.ErrOrStderr(), "--"+f.Name,
+							[]string{"it has no effect on an index; name one run to check it again"})
+					}
 				})
-				if err := a.refreshIndex(cmd.Context(), args[0]); err != nil {
+				err := a.refreshIndex(cmd.Context(), args[0])
+				if remembers { // after the refresh, so that the memory gets the last run's report
+					err = errors.Join(err, a.completeNights(cmd, args[0], memoryDir, memoryLimit))
+				}
+				if err != nil {
 					return cmdline.Usage(cmd, err)
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), filepath.Join(args[0], reports.IndexFile))
@@ -159,8 +174,21 @@ search that was killed gets its final result, which includes its last run.`,
 		},
 	}
 	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
+	cmd.Flags().StringVar(&memoryDir, "memory", "", "memory `directory` of a killed suite or search, to add its last run")
+	cmd.Flags().Uint32Var(&memoryLimit, "memory-limit", 500, "size of that directory in `MiB`")
 	check.Add(cmd.Flags())
 	return cmd
+}
+
+// completeNights adds the last run of the killed job in dir to its memory. The next night would do the same, but on
+// another machine it lacks dir.
+func (a app) completeNights(cmd *cobra.Command, dir, path string, limitMiB uint32) error {
+	if _, err := os.Stat(filepath.Join(path, memory.File)); err != nil {
+		return fmt.Errorf("--memory: %w", err)
+	}
+	m := memory.Open(cmd.Context(), a.system(), path, memory.Options{Limit: int64(limitMiB) << 20})
+	console.Warn(cmd.ErrOrStderr(), "--memory", m.Recall(dir, "").Warnings)
+	return m.Close()
 }
 
 // readGrace is how long reading may go on after a signal, so that a short history still gets its summary.

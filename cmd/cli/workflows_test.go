@@ -3,6 +3,8 @@
 package cli
 
 import (
+	"archive/zip"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -16,10 +18,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -49,6 +54,13 @@ func readWorkflow(t *testing.T, name string) (w workflow) {
 func findStep(t *testing.T, steps []step, text string) step {
 	i := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run+s.Uses, text) })
 	require.GreaterOrEqual(t, i, 0, "no step has %q", text)
+	return steps[i]
+}
+
+// findUpload returns the step that uploads an artifact.
+func findUpload(t *testing.T, steps []step, name string) step {
+	i := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Uses, "upload-") && s.With["name"] == name })
+	require.GreaterOrEqual(t, i, 0, "no step uploads %q", name)
 	return steps[i]
 }
 
@@ -230,22 +242,146 @@ func TestActionKeepsTheMemory(t *testing.T) {
 
 	steps := action.Runs.Steps
 	run := slices.IndexFunc(steps, func(s step) bool { return s.ID == "suite" })
-	save := steps[run+1]
+	require.Contains(t, steps[run+1].Run, `sunder" report`)
+	require.Contains(t, steps[run+1].If, "always()")
+	save := steps[run+2]
 	require.Contains(t, save.Uses, "cache/save")
 	require.Contains(t, save.If, "always()")
 
 	night := func() (memory string) {
+		r.run(findStep(t, steps, "names must be unique"))
 		r.run(findStep(t, steps, "sunder-memory"))
 		out, err := r.try(steps[run])
 		require.EqualError(t, err, "exit status 1")
 		memory = r.expand(save.With["path"].(string))
-		require.Contains(t, out, "--fleet docker --time-budget 60m --seed 700 --memory "+memory+"\n")
+		require.Contains(t, out, "--fleet docker --time-budget 60m --memory-limit 80 --seed 700 --memory "+memory+"\n")
 		return memory
 	}
 	ofSuite := night()
 	require.Equal(t, ofSuite, night())
 	maps.Copy(r.values, map[string]string{"inputs.suite": "", "inputs.search": "etcd"})
 	require.NotEqual(t, ofSuite, night())
+}
+
+// After a miss of the cache, the memory comes from the right artifact, or else nothing is saved over it.
+func TestALostCacheErasesNoMemory(t *testing.T) {
+	needTools(t, "jq", "unzip")
+	artifact := func(id, day, from int, branch string, expired bool) string {
+		return fmt.Sprintf(`{"artifacts": [{"id": %d, "created_at": "2027-01-0%dT03:00:00Z", "expired": %t,
+			"workflow_run": {"repository_id": 1, "head_repository_id": %d, "head_branch": %q}}]}`,
+			id, day, expired, from, branch)
+	}
+	const none, own, fork = `{"artifacts": []}`, 1, 2
+	foreign := artifact(7, 5, fork, "main", false) + artifact(8, 5, own, "topic", false)
+	pages := foreign + artifact(1, 1, own, "main", false) + artifact(2, 2, own, "main", false)
+	cache := func(day int) string { return fmt.Sprintf(`{"created_at": "2027-01-0%dT03:00:00.000Z"}`, day) }
+
+	for name, job := range map[string][]step{
+		"${{ steps.suite.outputs.name }}-memory": readWorkflow(t, "actions/suite/action.yml").Runs.Steps,
+		"memory":                                 readWorkflow(t, "workflows/nightly.yml").Jobs["report"].Steps,
+	} {
+		upload := findUpload(t, job, name)
+		require.Contains(t, upload.If, "!steps.recall.outputs.lost")
+		require.Contains(t, findStep(t, job, "cache/save").If, "!steps.recall.outputs.lost")
+		require.Contains(t, findStep(t, job, "left as it is").If, "steps.recall.outputs.lost == 'true'")
+
+		for _, tt := range []struct {
+			name, run, artifacts, caches string
+			want                         string // the ID of the artifact in the memory
+			lost                         bool
+		}{
+			{"the first run asks nothing", "1", "", "", "", false},
+			{"the first night of an old workflow", "9", none, "", "", false},
+			{"a failed download", "9", pages, cache(2), "2", false},
+			{"an evicted cache", "9", pages, "", "2", false},
+			{"only foreign artifacts", "9", foreign, "", "", false},
+			{"an expired artifact", "9", artifact(1, 1, own, "main", true), cache(1), "", true},
+			{"an artifact behind the cache", "9", pages, cache(3), "2", true},
+			{"both downloads fail", "9", pages + artifact(3, 3, own, "main", false), "", "", true},
+			{"a damaged artifact", "9", artifact(4, 4, own, "main", false), "", "", true},
+			{"no permission", "9", "", "", "", true},
+		} {
+			t.Run(tt.name, func(t *testing.T) {
+				r := newHostedRunner(t)
+				r.values = map[string]string{
+					"github.token": "", "steps.memory.outputs.dir": "memory", "steps.memory.outputs.key": "memory-",
+					"steps.output.outputs.name": "night",
+				}
+				r.env = []string{
+					"GITHUB_ACTION_PATH=.github/actions/suite", "GITHUB_REPOSITORY=o/r", "GITHUB_REF=refs/heads/main",
+					"GITHUB_REF_NAME=main", "GITHUB_HEAD_REF=", "GITHUB_RUN_NUMBER=" + tt.run, "GITHUB_RUN_ATTEMPT=1",
+					"ARTIFACTS=" + tt.artifacts, "CACHES=" + tt.caches,
+				}
+				r.program("gh", `case $* in
+*"GET --paginate repos/o/r/actions/artifacts "*name=*memory) [ -n "$ARTIFACTS" ] && echo "$ARTIFACTS" ;;
+*"actions/caches "*"key=memory- -f ref=refs/heads/main") echo "{\"actions_caches\": [$CACHES]}" ;;
+*/zip) cat "$(basename "${2%/zip}").zip" ;;
+*) exit 1 ;;
+esac`)
+				for _, id := range []string{"1", "2", "7", "8"} {
+					writeZip(t, r.path(id+".zip"), "memory.json", id)
+				}
+				r.run(step{Run: "echo damaged >4.zip; mkdir memory; touch memory/partial"})
+
+				out := r.run(findStep(t, job, "/recall"))
+				require.Equal(t, tt.lost, r.values["steps.recall.outputs.lost"] == "true", out)
+				require.Equal(t, tt.lost, strings.Contains(out, "::error::"), out)
+				require.NoFileExists(t, r.path("memory/partial"))
+				got, _ := os.ReadFile(r.path("memory/memory.json")) // there may be none
+				require.Equal(t, tt.want, string(got))
+			})
+		}
+	}
+}
+
+func writeZip(t *testing.T, path, name, content string) {
+	var b bytes.Buffer
+	archive := zip.NewWriter(&b)
+	require.NoError(t, archive.AddFS(fstest.MapFS{name: {Data: []byte(content), Mode: 0o644}}))
+	require.NoError(t, archive.Close())
+	require.NoError(t, os.WriteFile(path, b.Bytes(), 0o644))
+}
+
+// The job dies while only the history has the violation. The next runner gets nothing but the memory.
+func TestACancelledJobKeepsItsLastRun(t *testing.T) {
+	needTools(t, "jq")
+	complete := findStep(t, readWorkflow(t, "actions/suite/action.yml").Runs.Steps, `sunder" report`)
+	for _, outcome := range []string{"cancelled", "failure"} {
+		t.Run(outcome, func(t *testing.T) {
+			r := newHostedRunner(t)
+			r.program("go", "pwd")
+			r.env = []string{"GITHUB_STEP_SUMMARY=" + r.path("summary")}
+			r.values = map[string]string{
+				"steps.suite.outputs.name": "night", "steps.suite.outcome": outcome, "steps.memory.outputs.dir": "memory",
+				"inputs.flags": "--seed 1\n--memory-limit=80",
+			}
+			require.Empty(t, r.run(complete), "the job could not start")
+
+			file := writeFile(t, "mine.yaml", `
+flags: {time-limit: 10m, rate: 300, nodes: 1, profile: fixed, bug: cas-unchecked}
+runs: [{fleet: local, nemesis: none, expect: "invalid:log"}]`)
+			killWhen(t, func() bool {
+				text, _ := os.ReadFile(r.path("night", "latest", history.File)) // it appears with the run
+				return bytes.Contains(text, []byte(`"f":"finding"`))
+			}, "suite", file, "-o", r.path("night"), "--memory", r.path("memory"))
+			require.NotContains(t, string(storedBytes(t, r.path("memory/memory.json"))), "linear/")
+
+			require.NotContains(t, r.run(complete), "warning")
+			for _, name := range []string{"memory/memory.json", "memory/index.html", "night/suite.json", "summary"} {
+				require.Contains(t, string(storedBytes(t, r.path(name))), "linear/", name)
+			}
+			evidence, _ := r.files("memory/findings")
+			require.Contains(t, evidence, reports.HTMLFile)
+
+			for _, args := range [][]string{
+				{r.path("night"), "--memory", r.path("nowhere")},
+				{r.path("night"), "--memory-limit", "1"},
+				{r.path("night/latest"), "--memory", r.path("memory")},
+			} {
+				requireExit(t, child.Usage, append([]string{"report"}, args...)...)
+			}
+		})
+	}
 }
 
 func TestNightlySeed(t *testing.T) {
@@ -337,7 +473,7 @@ func TestSuiteAction(t *testing.T) {
 				out += r.run(s)
 			}
 		}
-		artifact = r.expand(findStep(t, action.Runs.Steps, "upload-artifact").With["name"].(string))
+		artifact = r.expand(findUpload(t, action.Runs.Steps, "${{ steps.suite.outputs.name }}").With["name"].(string))
 		require.DirExists(t, r.path(artifact))
 		return out, artifact, r.values["steps.built.outputs.key"]
 	}
@@ -348,6 +484,7 @@ func TestSuiteAction(t *testing.T) {
 	out, artifact, key := use(map[string]string{
 		"inputs.suite": writeFile(t, "nightly.yaml", string(suite[1])), "inputs.flags": "--seed 2",
 		"strategy.job-index": "0", "strategy.job-total": "1", "steps.memory.outputs.dir": "",
+		"steps.suite.outcome": "success",
 	})
 	require.Equal(t, 9, strings.Count(out, "seed "), out)
 	require.Contains(t, out, "go -C /pinned/.github/actions/suite/../../.. install ./cmd/sunder\n")
@@ -369,7 +506,8 @@ func TestSuiteAction(t *testing.T) {
 
 // A search that fails leaves its ledger for the cache, too, and the next one continues from it.
 func TestSearchAction(t *testing.T) {
-	search := findStep(t, readWorkflow(t, "actions/suite/action.yml").Runs.Steps, `"$sunder" search`)
+	steps := readWorkflow(t, "actions/suite/action.yml").Runs.Steps
+	search := findStep(t, steps, `exec "$sunder" search`)
 	r := newHostedRunner(t)
 	require.NoError(t, os.Remove(r.path("bin/sunder")))
 	r.program("sunder", `mkdir "$5"; echo "$@" | tee "$5/ledger.json"; exit 1`)
@@ -381,8 +519,10 @@ func TestSearchAction(t *testing.T) {
 	}
 	cached := r.path(".cache", "sunder", "ledger.json")
 	for _, want := range []string{"night --time-budget 1h", "night-2 --time-budget 1h --ledger " + cached} {
+		r.run(findStep(t, steps, "names must be unique"))
 		out, err := r.try(search)
 		require.EqualError(t, err, "exit status 1")
+		r.run(findStep(t, steps, `cp "$LEDGER"`))
 		require.Equal(t, "search --target etcd -o "+want+"\n", out)
 		require.Equal(t, out, string(storedBytes(t, cached)))
 	}
@@ -406,6 +546,9 @@ func TestNightlyIssues(t *testing.T) {
 		{"signature": "ticket", "state": "accepted", "hits_tonight": 1},
 		{"signature": "beside", "state": "new", "with": "ticket"},
 		{"signature": "fixed", "state": "no longer reproduced"},
+		{"signature": "declared", "state": "fixed"},
+		{"signature": "retired", "state": "obsolete", "hits_tonight": 1},
+		{"signature": "first", "state": "new", "with": "first"},
 	}
 	for _, f := range findings {
 		f["target"] = "etcd"
@@ -416,7 +559,7 @@ func TestNightlyIssues(t *testing.T) {
 	require.NoError(t, os.WriteFile(r.path(reports.SuiteFile), suite, 0o644))
 
 	r.program("gh", `case $2 in
-list) echo '[
+list) [ "$3 $4" = "--app github-actions" ] && echo '[
 	{"number": 6, "title": "sunder: open in etcd", "state": "OPEN"},
 	{"number": 7, "title": "sunder: back in etcd", "state": "CLOSED"},
 	{"number": 8, "title": "sunder: quiet in etcd", "state": "CLOSED"},
@@ -429,6 +572,7 @@ create sunder: long__all in etcd
 reopen 7
 comment 7
 create sunder: beside in etcd
+create sunder: first in etcd
 `, r.run(step{Run: ".github/actions/suite/issues . https://example.invalid/run/1"}))
 
 	bodies := string(storedBytes(t, r.path("bodies")))

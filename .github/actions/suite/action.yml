@@ -23,8 +23,14 @@ inputs:
     description: name of the output directory and the artifact; matrix jobs and repeated uses in a job add a suffix
     default: sunder-runs
   memory:
-    description: if true, remember findings between runs, in the cache; the artifact NAME-memory has the page to read
+    description: if true, remember findings between runs, in the cache and in the artifact NAME-memory, which has the page to read; the job needs the permission to read actions
     default: "false"
+  retention-days:
+    description: how long GitHub keeps the artifact with the reports
+    default: "7"
+  memory-retention-days:
+    description: how long GitHub keeps the artifact NAME-memory, which replaces a lost cache; it should last until the next run
+    default: "3"
   issues:
     description: if true, open one issue for each finding; the job needs the permission to write issues
     default: "false"
@@ -73,6 +79,22 @@ runs:
         path: ~/.cache/sunder/ledger.json
         key: ${{ steps.ledger.outputs.key }}
         restore-keys: ${{ steps.ledger.outputs.key }}
+    - name: Name the output
+      id: output
+      shell: bash
+      env:
+        NAME: ${{ inputs.name }}
+        JOB: ${{ strategy.job-index }}
+        JOBS: ${{ strategy.job-total }}
+      run: |
+        # Artifact names must be unique in a workflow run.
+        if [ "${JOBS:-1}" -gt 1 ]; then NAME+=-job$JOB; fi
+        name=$NAME
+        for ((n = 2; ; n++)); do
+          [ -e "$name" ] || break
+          name=$NAME-$n
+        done
+        echo "name=$name" >>"$GITHUB_OUTPUT"
     - name: Derive a cache key for the memory
       id: memory
       if: inputs.memory == 'true'
@@ -84,12 +106,23 @@ runs:
         echo "key=$key-" >>"$GITHUB_OUTPUT"
         echo "dir=$RUNNER_TEMP/$key" >>"$GITHUB_OUTPUT"
     - name: Restore the memory
+      id: cached
       if: inputs.memory == 'true'
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.memory.outputs.dir }}
         key: ${{ steps.memory.outputs.key }}
         restore-keys: ${{ steps.memory.outputs.key }}
+    - name: Fall back on the last artifact of the memory
+      id: recall
+      if: inputs.memory == 'true' && !steps.cached.outputs.cache-matched-key
+      shell: bash
+      env:
+        MEMORY: ${{ steps.memory.outputs.dir }}
+        ARTIFACT: ${{ steps.output.outputs.name }}-memory
+        KEY: ${{ steps.memory.outputs.key }}
+        GH_TOKEN: ${{ github.token }}
+      run: bash "$GITHUB_ACTION_PATH/recall" "$MEMORY" "$ARTIFACT" "$KEY" || echo lost=true >>"$GITHUB_OUTPUT"
     - name: Run the suite
       id: suite
       shell: bash
@@ -97,46 +130,64 @@ runs:
         SUITE: ${{ inputs.suite }}
         SEARCH: ${{ inputs.search }}
         FLAGS: ${{ inputs.flags }}
-        NAME: ${{ inputs.name }}
+        NAME: ${{ steps.output.outputs.name }}
         MEMORY: ${{ steps.memory.outputs.dir }}
-        JOB: ${{ strategy.job-index }}
-        JOBS: ${{ strategy.job-total }}
         GOTOOLCHAIN: auto # setup-go sets local, but the program under test may need another Go
       run: |
-        # Artifact names must be unique in a workflow run.
-        if [ "${JOBS:-1}" -gt 1 ]; then NAME+=-job$JOB; fi
-        name=$NAME
-        for ((n = 2; ; n++)); do
-          [ -e "$name" ] || break
-          name=$NAME-$n
-        done
-        echo "name=$name" >>"$GITHUB_OUTPUT"
+        echo "name=$NAME" >>"$GITHUB_OUTPUT" # later steps know by it that this one began
         read -ra flags <<<"${FLAGS//$'\n'/ }"
         sunder=$(go env GOPATH)/bin/sunder
         if [ -n "$MEMORY" ]; then flags+=(--memory "$MEMORY"); fi
         # With exec, the signal that cancels the job reaches sunder.
         case "${SUITE:+suite}${SEARCH:+search}" in
-        suite) exec "$sunder" suite "$SUITE" -o "$name" "${flags[@]}" ;;
+        suite) exec "$sunder" suite "$SUITE" -o "$NAME" "${flags[@]}" ;;
         search)
-          if [ -n "$MEMORY" ]; then # it has the ledger
-            exec "$sunder" search --target "$SEARCH" -o "$name" "${flags[@]}"
-          fi
           ledger=~/.cache/sunder/ledger.json
-          mkdir -p "${ledger%/*}"
-          if [ -e "$ledger" ]; then
-            flags+=(--ledger "$ledger")
-          fi
-          trap 'if [ -e "$name/ledger.json" ]; then cp "$name/ledger.json" "$ledger"; fi' EXIT
-          "$sunder" search --target "$SEARCH" -o "$name" "${flags[@]}"
+          if [ -z "$MEMORY" ] && [ -e "$ledger" ]; then flags+=(--ledger "$ledger"); fi # a memory has its own
+          exec "$sunder" search --target "$SEARCH" -o "$NAME" "${flags[@]}"
           ;;
         *) echo "::error::give either suite or search" && exit 254 ;;
         esac
+    - name: Complete a night that was cut short
+      if: always() && steps.suite.outputs.name
+      shell: bash
+      env:
+        NIGHT: ${{ steps.suite.outputs.name }}
+        OUTCOME: ${{ steps.suite.outcome }}
+        FLAGS: ${{ inputs.flags }}
+        MEMORY: ${{ steps.memory.outputs.dir }}
+      run: |
+        # GitHub leaves a cancelled step 7.5 s, which may be too little to check its last run. The next runner will not
+        # have that run. GitHub ends all steps after five minutes, and the memory must be saved by then.
+        if [ ! -e "$NIGHT/suite.json" ]; then exit 0; fi # the job could not start
+        if [ "$OUTCOME" != cancelled ] && jq -e .done "$NIGHT/suite.json" >/dev/null; then exit 0; fi
+        flags=()
+        if [ -n "$MEMORY" ]; then
+          flags=(--memory "$MEMORY")
+          if [[ $FLAGS =~ --memory-limit[=[:space:]]+([0-9]+) ]]; then flags+=(--memory-limit "${BASH_REMATCH[1]}"); fi
+        fi
+        timeout --signal KILL 3m "$(go env GOPATH)/bin/sunder" report "$NIGHT" "${flags[@]}"
+        cat "$NIGHT/summary.md" >>"$GITHUB_STEP_SUMMARY"
     - name: Keep the memory, also if the night failed or was cancelled
-      if: always() && inputs.memory == 'true' && steps.suite.outputs.name
+      if: always() && inputs.memory == 'true' && steps.suite.outputs.name && !steps.recall.outputs.lost
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.memory.outputs.dir }}
         key: ${{ steps.memory.outputs.key }}${{ github.run_id }}-${{ github.run_attempt }}-${{ steps.suite.outputs.name }}
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      if: always() && inputs.memory == 'true' && steps.suite.outputs.name && !steps.recall.outputs.lost
+      with:
+        name: ${{ steps.suite.outputs.name }}-memory
+        path: ${{ steps.memory.outputs.dir }}
+        retention-days: ${{ inputs.memory-retention-days }}
+    - name: Take the ledger of this search
+      if: always() && inputs.search && inputs.memory != 'true' && steps.suite.outputs.name
+      shell: bash
+      env:
+        LEDGER: ${{ steps.suite.outputs.name }}/ledger.json
+      run: |
+        mkdir -p ~/.cache/sunder
+        if [ -e "$LEDGER" ]; then cp "$LEDGER" ~/.cache/sunder/ledger.json; fi
     - name: Keep the ledger for the next search
       if: always() && inputs.search && inputs.memory != 'true'
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
@@ -170,13 +221,7 @@ runs:
           ${{ steps.suite.outputs.name }}/
           !${{ steps.suite.outputs.name }}/*/data
           !${{ steps.suite.outputs.name }}/latest
-        retention-days: 14
-    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
-      if: always() && inputs.memory == 'true' && steps.suite.outputs.name
-      with:
-        name: ${{ steps.suite.outputs.name }}-memory
-        path: ${{ steps.memory.outputs.dir }}
-        retention-days: 14
+        retention-days: ${{ inputs.retention-days }}
     - name: Open an issue for each finding
       if: always() && inputs.issues == 'true' && steps.suite.outputs.name
       shell: bash
@@ -186,3 +231,7 @@ runs:
         GH_REPO: ${{ github.repository }}
         RUN: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
       run: bash "$GITHUB_ACTION_PATH/issues" "$NIGHT" "$RUN"
+    - name: Fail if the night ran without its memory
+      if: always() && steps.recall.outputs.lost == 'true'
+      shell: bash
+      run: echo "::error::The memory could not be restored, and was left as it is." && exit 255

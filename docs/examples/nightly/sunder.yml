@@ -5,6 +5,7 @@ on:
   schedule: [{cron: "17 2 * * *"}]
   workflow_dispatch:
 permissions:
+  actions: read # to find the memory if the cache fails
   contents: read
   issues: write
 concurrency:
@@ -20,6 +21,6 @@ jobs:
       - uses: ./tools/sunder/.github/actions/suite
         with:
           suite: nightly.yaml
-          flags: --fleet docker --time-budget 60m --seed ${{ github.run_number }}00
+          flags: --fleet docker --time-budget 60m --memory-limit 80 --seed ${{ github.run_number }}00
           memory: true
           issues: true # if you remove this, remove its permission too
