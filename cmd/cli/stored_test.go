@@ -288,8 +288,10 @@ func TestStoredSearches(t *testing.T) {
 			runs += l.Runs()
 
 			require.NotEmpty(t, l.Findings)
+			require.Subset(t, storedLedger(t, merged).Archive, l.Archive)
 			for signature := range l.Findings {
 				require.Equal(t, reports.Failed, statusesByName(whole)[signature], signature)
+				require.Contains(t, storedLedger(t, merged).Findings, signature)
 				require.Contains(t, string(storedBytes(t, merged, "search.html")), signature)
 			}
 			requireReportKeeps(t, shard, "invalid")
@@ -309,7 +311,11 @@ func TestStoredSearchesContinue(t *testing.T) {
 
 		after := storedLedger(t, dir)
 		require.Equal(t, before.Runs()+1, after.Runs())
-		require.Equal(t, before.Findings, after.Findings)
+		require.Len(t, after.Archive, len(before.Findings))
+		for _, a := range after.Archive {
+			require.Equal(t, before.Findings[a.Signature], a.Finding)
+			require.Contains(t, string(storedBytes(t, dir, "search.html")), a.Signature)
+		}
 	})
 }
 

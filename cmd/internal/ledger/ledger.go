@@ -1,4 +1,5 @@
-// Package ledger is the memory of 'sunder search': what its runs have tried, reached and found, over many nights.
+// Package ledger keeps what the runs of 'sunder search' have tried and reached, over many nights. It does not follow
+// findings; package memory does.
 //
 // A ledger's size does not depend on the number of runs. Merging is idempotent, commutative and associative, so shards
 // that continued from one ledger, and their retries, can be merged in any order.
@@ -31,14 +32,13 @@ var ErrVersion = fmt.Errorf("this sunder reads only version %d", Version)
 // These bound the size of a ledger.
 const (
 	maxSettings = 20_000
-	maxFindings = 300
 	maxSearches = 300
 	maxSamples  = 32
 	maxBytes    = 64 << 20 // of a file that is read
 )
 
-// A Ledger is the record of what "sunder search" has tried and found on one target, whatever its version. A search
-// rewrites it after every run.
+// A Ledger is the record of what "sunder search" has tried on one target, whatever its version. A search rewrites it
+// after every run.
 type Ledger struct {
 	Version int    `json:"version"` // the version of the format, 1
 	Target  string `json:"target"`  // the target's name, without a version
@@ -57,8 +57,11 @@ type Ledger struct {
 	Failpoints map[string]bool `json:"failpoints"`
 	// Features says the same for coverage goals and parts of the API, by group and then by name.
 	Features map[string]map[string]bool `json:"features"`
-	// Findings are the 300 violations that were seen last, by signature.
+	// Findings are a copy of what the search or merge that wrote the file has found, by signature. The next one replaces
+	// them.
 	Findings map[string]Finding `json:"findings"`
+	// Archive has the findings from the ledgers of earlier releases, unchanged. Those ledgers lack this field.
+	Archive []Archived `json:"archive"`
 	// Searches are the latest 300 searches, oldest first.
 	Searches []Search `json:"searches"`
 }
@@ -74,14 +77,20 @@ type Finding struct {
 	// With is the signature of the first violation of that run, if that is another one. They may have one cause, so only
 	// that one is replayed.
 	With string `json:"with,omitempty"`
-	// Replay is the smallest command that showed the finding again, or nil until it has been replayed. It may be from
+	// Replay is the smallest command that showed the finding again, or nil until it has a reproducer. It may be from
 	// an earlier run than Command.
 	Replay *Replay `json:"replay,omitempty"`
 }
 
+// Archived is a finding from the ledger of an earlier release.
+type Archived struct {
+	Signature string  `json:"signature"` // its signature, which repeats if merged ledgers differed about it
+	Finding   Finding `json:"finding"`   // its entry in that ledger
+}
+
 // A Replay is the smallest command that showed a finding again, and how often fresh tries of it did.
 type Replay struct {
-	At         time.Time `json:"at"`         // when it was replayed
+	At         time.Time `json:"at"`         // when it was made
 	Command    string    `json:"command"`    // the command line
 	Tries      int       `json:"tries"`      // how often it was tried
 	Reproduced int       `json:"reproduced"` // how many tries showed the finding
@@ -116,7 +125,7 @@ func (s Search) Runs() int { return s.Valid + s.Invalid + s.Unknown + s.Errors }
 type Sample struct {
 	// Runs is the number of runs so far.
 	Runs int `json:"runs"`
-	// Failpoints, Overlaps and Findings are the totals of the ledger at that point.
+	// Failpoints and Overlaps are the totals of the ledger at that point, and Findings is that of the search.
 	Failpoints int `json:"failpoints"`
 	Overlaps   int `json:"overlaps"`
 	Findings   int `json:"findings"`
@@ -127,7 +136,7 @@ func New(target string) *Ledger {
 	return &Ledger{
 		Version: Version, Target: target, Overlaps: nemesis.Tried{}, Inside: nemesis.Tried{},
 		Settings: map[string]bool{}, Failpoints: map[string]bool{},
-		Features: map[string]map[string]bool{}, Findings: map[string]Finding{},
+		Features: map[string]map[string]bool{}, Findings: map[string]Finding{}, Archive: []Archived{},
 	}
 }
 
@@ -154,6 +163,12 @@ func Read(path string) (*Ledger, error) {
 	}
 	l := New(stored.Target)
 	l.Preferred = stored.Preferred
+	maps.Copy(l.Findings, stored.Findings)
+	if stored.Archive == nil { // an earlier release followed findings here, so this may be their only trace
+		for signature, f := range stored.Findings {
+			stored.Archive = append(stored.Archive, Archived{signature, f})
+		}
+	}
 	return l, l.Merge(&stored) // which also replaces missing maps
 }
 
@@ -181,7 +196,7 @@ func checkCounts(tried nemesis.Tried) error {
 // Encode writes the ledger.
 func (l *Ledger) Encode(w io.Writer) error { return json.NewEncoder(w).Encode(l) }
 
-// Merge adds what another ledger of the same target knows.
+// Merge adds what another ledger of the same target knows, except for its Findings.
 func (l *Ledger) Merge(other *Ledger) error {
 	if other.Target != l.Target {
 		return fmt.Errorf("the ledger is for %s, not for %s", other.Target, l.Target)
@@ -197,42 +212,24 @@ func (l *Ledger) Merge(other *Ledger) error {
 			l.reach(group, name, reached)
 		}
 	}
-	for _, signature := range slices.Sorted(maps.Keys(other.Findings)) {
-		l.AddFinding(signature, other.Findings[signature])
-	}
+	l.archive(other.Archive)
 	for _, s := range other.Searches {
 		l.PutSearch(s)
 	}
 	return nil
 }
 
-// AddFinding adds a finding, or merges it with the one that has its signature. The description of the run comes from
-// the later one, whose files are more likely to exist. If the ledger is full, it forgets the finding that it has not
-// seen for longest.
-func (l *Ledger) AddFinding(signature string, f Finding) {
-	if old, ok := l.Findings[signature]; ok {
-		if cmp.Or(old.Last.Compare(f.Last), cmp.Compare(old.Dir, f.Dir)) > 0 {
-			old, f = f, old
-		}
-		if old.First.Before(f.First) {
-			f.First = old.First
-		}
-		f.Replay = later(old.Replay, f.Replay)
+// archive adds the entries that the archive lacks. It sorts them, so that the order of merges does not matter.
+func (l *Ledger) archive(more []Archived) {
+	byText := map[string]Archived{}
+	for _, a := range slices.Concat(l.Archive, more) {
+		text, _ := json.Marshal(a) // it came from JSON
+		byText[string(text)] = a
 	}
-	l.Findings[signature] = f
-	if len(l.Findings) > maxFindings {
-		delete(l.Findings, slices.MinFunc(slices.Sorted(maps.Keys(l.Findings)), func(a, b string) int {
-			return l.Findings[a].Last.Compare(l.Findings[b].Last)
-		}))
+	l.Archive = []Archived{}
+	for _, text := range slices.Sorted(maps.Keys(byText)) {
+		l.Archive = append(l.Archive, byText[text])
 	}
-}
-
-// later returns the later of two replays. Either may be nil.
-func later(a, b *Replay) *Replay {
-	if a == nil || b != nil && cmp.Or(b.At.Compare(a.At), cmp.Compare(a.Command, b.Command)) > 0 {
-		return b
-	}
-	return a
 }
 
 // PutSearch adds a search, or replaces an earlier state of it.

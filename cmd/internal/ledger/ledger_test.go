@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/internal/compat"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports"
@@ -26,7 +27,8 @@ func shard(i int) *Ledger {
 	l.Failpoints = map[string]bool{"point1": false, "point2": false, "point3": false, name: true}
 	l.reach(Goals, "goal", i == 2)
 	l.addSettings([]string{name})
-	l.AddFinding("log/panic", Finding{First: at, Last: at, Dir: name, Replay: &Replay{At: at.Add(-time.Duration(i/3) * 2 * time.Hour), Command: name}})
+	l.Findings[name] = Finding{First: at, Last: at}
+	l.Archive = []Archived{{"log/panic", Finding{Last: at}}, {"log/common", Finding{Last: midnight}}}
 	l.PutSearch(Search{Started: midnight, Shard: i, Valid: 10})
 	return l
 }
@@ -41,12 +43,14 @@ func TestMergeInAnyOrderAndMoreThanOnce(t *testing.T) {
 	}
 	l := merged(1, 2, 3)
 	require.Equal(t, l, merged(3, 1, 2, 1, 3))
-	require.Equal(t, Sample{Runs: 30, Failpoints: 3, Overlaps: 4, Findings: 1}, l.Totals())
+	require.Equal(t, Sample{Runs: 30, Failpoints: 3, Overlaps: 4}, l.Totals())
 	require.True(t, l.Features[Goals]["goal"])
-	require.Equal(t, Finding{
-		First: midnight.Add(time.Hour), Last: midnight.Add(3 * time.Hour), Dir: "point3",
-		Replay: &Replay{At: midnight.Add(2 * time.Hour), Command: "point2"},
-	}, l.Findings["log/panic"])
+	require.Equal(t, []Archived{
+		{"log/common", Finding{Last: midnight}},
+		{"log/panic", Finding{Last: midnight.Add(time.Hour)}},
+		{"log/panic", Finding{Last: midnight.Add(2 * time.Hour)}},
+		{"log/panic", Finding{Last: midnight.Add(3 * time.Hour)}},
+	}, l.Archive)
 	require.EqualError(t, l.Merge(New("consul")), "the ledger is for consul, not for etcd")
 }
 
@@ -60,7 +64,10 @@ func TestReadVersion1(t *testing.T) {
 	require.NoError(t, err)
 	written, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.JSONEq(t, string(stored), string(written))
+	lost, err := compat.Lost(stored, written)
+	require.NoError(t, err)
+	require.Empty(t, lost)
+	require.Equal(t, []Archived{{"state/diverged", l.Findings["state/diverged"]}}, l.Archive)
 	require.NotEmpty(t, l.Overlaps)
 	require.Empty(t, l.Inside, "its holds may have been outside their operations")
 	require.Empty(t, l.Met())
@@ -107,9 +114,10 @@ func TestSizeIsBounded(t *testing.T) {
 	for _, second := range seconds {
 		counts[second] = 1000
 	}
-	for i := range 2 * maxFindings {
+	for i := range 300 {
 		signature, long := fmt.Sprint("linear/stale-read/", i), strings.Repeat("x", 1500)
-		l.AddFinding(signature, Finding{Why: long, Command: long, Replay: &Replay{Command: long}})
+		l.Findings[signature] = Finding{Why: long, Command: long, Replay: &Replay{Command: long}}
+		l.Archive = append(l.Archive, Archived{signature, l.Findings[signature]})
 		if i < 20 {
 			found[signature] = 1
 		}

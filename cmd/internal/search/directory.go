@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
@@ -41,14 +40,10 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 
 	d.Nights = s.Nights
 	st := &state{
-		Search: s, dir: d, ledger: l, replays: map[string]*ledger.Replay{},
-		seen: map[string]bool{}, examples: map[checking.Reason]int{},
+		Search: s, dir: d, ledger: l, seen: map[string]bool{}, examples: map[checking.Reason]int{},
 		this: ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard},
 		rand: rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))), // another night has other seeds
 	}
-	// The ledger remembers what a killed search found, even if this one tests something else.
-	addFindings(l, d.Result().Searched)
-	st.earlier = maps.Clone(l.Findings)
 	d.SearchPage = func(w io.Writer, result record.Result) error {
 		st.updateLedger(result)
 		return writePage(w, s.Out, l, result)
@@ -123,7 +118,6 @@ func Refresh(ctx context.Context, d *record.Dir) error {
 			if err != nil {
 				result.Warnings = append(result.Warnings, err.Error())
 			}
-			addFindings(l, result.Searched)
 			return writePage(w, d.Path, l, result)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
@@ -36,8 +35,7 @@ func Merge(
 
 	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, result) }
 	writeLedger := func(result record.Result) error {
-		addFindings(l, result.Searched)
-		relocate(out, l)
+		l.Findings = copyFindings(out, result)
 		return sys.Replace(filepath.Join(out, ledger.File), l.Encode)
 	}
 	return d.Merge(ctx, parts, writeLedger, show).Suite, nil
@@ -67,27 +65,4 @@ func mergeLedgers(parts []record.Part) (merged *ledger.Ledger, _ error) {
 		}
 	}
 	return merged, nil
-}
-
-// relocate points the commands of findings to the files that a merge has copied into out.
-func relocate(out string, l *ledger.Ledger) {
-	copied := map[string]string{}
-	entries, _ := os.ReadDir(out) // without them, the commands stay as they are
-	for _, e := range entries {
-		if e.IsDir() {
-			copied[e.Name()] = e.Name()
-		}
-	}
-	for signature, f := range l.Findings {
-		f.Command = record.Relocate(f.Command, out, copied)
-		if f.Replay != nil {
-			f.Replay.Command = record.Relocate(f.Replay.Command, out, copied)
-			for i, path := range f.Replay.Files {
-				if run := filepath.Base(filepath.Dir(path)); copied[run] != "" {
-					f.Replay.Files[i] = filepath.Join(out, run, filepath.Base(path))
-				}
-			}
-		}
-		l.Findings[signature] = f
-	}
 }

@@ -26,23 +26,13 @@ var pageTemplate = view.Parse("search.html.tmpl", templates)
 // page is the data of the template.
 type page struct {
 	*ledger.Ledger
-	Result record.Result
-	dir    string
-	// Current has the findings of the result, and Earlier the other ones of the ledger.
-	Current, Earlier []findingRow
+	Result           record.Result
+	dir              string
 	Charts           []chart
 	Latest           []ledger.Search // newest first
 	Seconds          []string        // the columns of Pairs
 	Pairs            []pairRow
 	Packages, Groups []group
-}
-
-type findingRow struct {
-	ledger.Finding
-	Signature string
-	Runs      int // in the searches that the ledger remembers
-	Link      string
-	Carried   bool // only an earlier search has shown it
 }
 
 // A chart shows a total over the runs of all searches.
@@ -76,7 +66,6 @@ func writePage(w io.Writer, dir string, l *ledger.Ledger, result record.Result) 
 	p := page{Ledger: l, Result: result, dir: dir, Charts: charts(l), Packages: packages(l.Failpoints)}
 	p.Latest = slices.Clone(l.Searches[max(0, len(l.Searches)-mostSearches):])
 	slices.Reverse(p.Latest)
-	p.addFindings()
 	p.Result.Findings = slices.Clone(result.Findings)
 	for i, f := range result.Findings {
 		if p.Link(f.Dir) == "" {
@@ -90,39 +79,6 @@ func writePage(w io.Writer, dir string, l *ledger.Ledger, result record.Result) 
 	return pageTemplate.Execute(w, p)
 }
 
-// addFindings takes the current findings from the result, because the ledger may have been lost.
-func (p *page) addFindings() {
-	earlier := maps.Clone(p.Findings)
-	for _, o := range p.Result.Outcomes {
-		if o.Class != record.FindingsClass {
-			continue
-		}
-		f, known := p.Findings[o.Name]
-		if !known {
-			f = ledger.Finding{First: p.Result.Started, Last: p.Result.Started, Why: o.Why, Command: o.Command}
-		}
-		f.Dir = o.Dir
-		row := p.row(o.Name, f)
-		row.Carried = slices.ContainsFunc(p.Result.Searched, func(f record.Finding) bool {
-			return f.Signature == o.Name && f.Carried == f.Runs
-		})
-		p.Current = append(p.Current, row)
-		delete(earlier, o.Name)
-	}
-	for _, signature := range slices.Sorted(maps.Keys(earlier)) {
-		p.Earlier = append(p.Earlier, p.row(signature, earlier[signature]))
-	}
-}
-
-func (p page) row(signature string, f ledger.Finding) findingRow {
-	row := findingRow{Finding: f, Signature: signature, Link: p.Link(f.Dir)}
-	for _, s := range p.Searches {
-		row.Runs += s.Found[signature]
-	}
-	row.Runs = max(1, row.Runs) // its search may have been killed before it counted the run
-	return row
-}
-
 // Link returns the URL of the report of a run, or "" if that is not in this directory.
 func (p page) Link(dir string) string {
 	link := dir + "/" + reports.HTMLFile
@@ -130,6 +86,13 @@ func (p page) Link(dir string) string {
 		return ""
 	}
 	return link
+}
+
+// Found returns the outcomes that stand for the findings of this search. They say what its further tries have shown.
+func (p page) Found() []reports.Outcome {
+	return slices.DeleteFunc(slices.Clone(p.Result.Outcomes), func(o reports.Outcome) bool {
+		return o.Class != record.FindingsClass
+	})
 }
 
 // Headlines returns the outcomes that no section of the page has.
@@ -162,7 +125,6 @@ func charts(l *ledger.Ledger) (all []chart) {
 	}{
 		{"failpoints reached", func(s ledger.Sample) int { return s.Failpoints }},
 		{"different overlaps", func(s ledger.Sample) int { return s.Overlaps }},
-		{"findings", func(s ledger.Sample) int { return s.Findings }},
 	} {
 		last, highest, runs := c.of(totals), 0, 0
 		var points strings.Builder

@@ -79,7 +79,7 @@ type Run struct {
 	// Number counts from 1, and Elapsed is the time since the search began.
 	Number  int
 	Elapsed time.Duration
-	// New lists the violations that the ledger did not have.
+	// New lists the violations that it is the first run of this search to have, unless they are ongoing or accepted.
 	New []record.Violation
 	// KnownBugs describes the known bugs that it is the first run of this search to find, tolerate or avoid.
 	KnownBugs []string
@@ -98,11 +98,8 @@ const (
 // state is a search in progress.
 type state struct {
 	Search
-	dir    *record.Dir
-	ledger *ledger.Ledger
-	// earlier has the findings of the ledger before this search, and replays what this search adds to them.
-	earlier  map[string]ledger.Finding
-	replays  map[string]*ledger.Replay
+	dir      *record.Dir
+	ledger   *ledger.Ledger
 	this     ledger.Search
 	rand     *rand.Rand
 	sizes    sizes
@@ -303,8 +300,10 @@ func (s *state) argsOf(seed uint64) []string {
 
 // learn enters a run into the ledger, plans to shrink its finding, and completes its description.
 func (s *state) learn(run *Run) {
+	result := s.dir.Result()
 	for _, v := range run.End.Violations {
-		if !s.seen[v.Signature] && !s.isInLedger(v) {
+		f := findingOf(result, v.Signature)
+		if !s.seen[v.Signature] && f.Open() && f.State != reports.StateOngoing {
 			run.New = append(run.New, v)
 		}
 	}
@@ -318,26 +317,17 @@ func (s *state) learn(run *Run) {
 		}
 		if h, _, err := history.ReadDir(filepath.Join(s.Out, run.Dir)); err == nil {
 			s.ledger.Record(h, *run.Summary)
-			s.queue(*run, h)
+			s.queue(*run, h, result)
 		} else {
 			s.say("the ledger lacks what this run has tried: %v", err)
 		}
 	}
 
-	s.updateLedger(s.dir.Result())
+	s.updateLedger(result)
 	s.ledger.Sample(&s.this)
 	run.Number = s.this.Runs()
 	run.Elapsed = s.elapsed()
 	run.Totals = s.ledger.Totals()
-}
-
-// isInLedger reports whether an earlier search has had a violation. A former signature stands for only one crash.
-func (s *state) isInLedger(v record.Violation) bool {
-	_, known := s.earlier[v.Signature]
-	return known || slices.ContainsFunc(v.Formerly, func(former string) bool {
-		_, unclaimed := s.ledger.Findings[former]
-		return unclaimed
-	})
 }
 
 func (s *state) say(format string, args ...any) {

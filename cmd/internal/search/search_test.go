@@ -2,7 +2,9 @@ package search
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"html"
 	"os"
 	"path/filepath"
 	"slices"
@@ -151,12 +153,13 @@ func TestANewFindingIsShrunkOnce(t *testing.T) {
 	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
 
 	second := scripted(out, "log/a")
+	second.FailFast = true
 	var runs []Run
 	second.Ended = func(r Run) { runs = append(runs, r) }
 	result = finish(t, second)
 	require.Equal(t, []string{"runs passed", "log/a failed"}, statuses(result), "a known finding still fails")
 	require.Len(t, calls(second), 1)
-	require.Empty(t, runs[0].New)
+	require.Len(t, runs[0].New, 1, "only a memory knows earlier searches")
 	require.Equal(t, 3, runs[0].Totals.Runs)
 	require.NotEqual(t, strings.Fields(calls(first)[0])[0], strings.Fields(calls(second)[0])[0], "the seed is new")
 	require.FileExists(t, strings.TrimPrefix(runs[0].Args[len(runs[0].Args)-1], "--ledger="), "the run can be repeated")
@@ -279,12 +282,13 @@ func TestPage(t *testing.T) {
 	require.NoError(t, err)
 	text, err := os.ReadFile(filepath.Join(s.Out, record.SearchPageFile))
 	require.NoError(t, err)
-	current, earlier, _ := strings.Cut(string(text), "Findings of earlier searches")
+	current, earlier, _ := strings.Cut(string(text), "Findings in the ledgers of earlier releases")
 	require.Contains(t, current, "1 finding")
-	require.Contains(t, current, "reproduced it in 5 of 5 tries")
+	require.Contains(t, current, "showed it in 5 of 5 tries")
 	require.Contains(t, current, "&lt;b&gt;log/a")
 	require.Regexp(t, `href="run-\d+/report.html"`, current)
 	require.Contains(t, earlier, "state/diverged")
+	require.Contains(t, earlier, "reproduced it in 4 of 5 tries")
 	require.NotContains(t, earlier, "report of a run", "its directory is not here")
 	require.Contains(t, earlier, "<li>defragBeforeRename</li>")
 	require.NotContains(t, earlier, "<li>defragBeforeCopy</li>")
@@ -358,7 +362,7 @@ func TestAnotherServerInheritsNoFinding(t *testing.T) {
 	require.Equal(t, []string{"runs passed"}, statuses(result))
 	require.Len(t, result.Warnings, 1)
 	require.Contains(t, result.Warnings[0], "log/a")
-	require.Contains(t, read(t, out, ledger.File), "log/a")
+	require.Contains(t, read(t, out, record.SearchPageFile), "log/a")
 }
 
 func TestEveryExitIsListed(t *testing.T) {
@@ -420,32 +424,62 @@ func TestATryMayFindSomethingElse(t *testing.T) {
 		require.Equal(t, []string{"runs passed", "log/a failed", signature + " failed"}, statuses(result))
 		require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
 		require.Contains(t, result.Outcomes[2].Why, want)
+		l, err := ledger.Read(s.Out)
+		require.NoError(t, err)
+		require.Nil(t, l.Findings["log/a"].Replay, "it was not shrunk")
 	}
 }
 
-func TestAReplayThatNoLongerWorksIsReplaced(t *testing.T) {
-	for _, old := range []ledger.Replay{
-		{Server: "raft", Files: []string{"gone.json"}, Reproduced: 5}, {Server: "old", Reproduced: 5}, {Server: "raft"},
-	} {
-		s := scripted(t.TempDir(), "log/a")
-		s.Earlier = ledger.New("raft")
-		s.Earlier.Findings["log/a"] = ledger.Finding{Replay: &old}
-		require.Contains(t, finish(t, s).Outcomes[1].Why, "showed it in 5 of 5")
-	}
+func TestTheLedgerListsOnlyTheFindingsOfItsSearch(t *testing.T) {
+	out := t.TempDir()
+	finish(t, scripted(out, "log/a"))
+	result := finish(t, scripted(out, "log/old"))
+
+	l, err := ledger.Read(out)
+	require.NoError(t, err)
+	f := result.Findings[0]
+	require.Len(t, l.Findings, 1)
+	require.WithinDuration(t, f.First.At, l.Findings["log/old"].First, 0)
+	require.Equal(t, f.Command, l.Findings["log/old"].Command)
+	require.Equal(t, f.Dir, l.Findings["log/old"].Dir)
+	require.Nil(t, l.Findings["log/old"].Replay)
+	require.Empty(t, l.Archive)
 }
 
-func TestRelocate(t *testing.T) {
-	out, l := filepath.Join(t.TempDir(), "new place"), ledger.New("raft")
-	require.NoError(t, os.MkdirAll(filepath.Join(out, "run"), 0o755))
-	l.Findings["a"] = ledger.Finding{
-		Dir: "run", Command: "sunder run --ledger 'part 1/run/l.json' --seed 1",
-		Replay: &ledger.Replay{Command: "sunder run --schedule=part/run/replays/s.json"},
+func TestTheFindingsOfStoredLedgersSurvive(t *testing.T) {
+	paths, err := filepath.Glob("../compat/testdata/releases/*/search/shard-*/" + ledger.File)
+	require.NoError(t, err)
+	require.GreaterOrEqual(t, len(paths), 4)
+
+	var dirs []string
+	var want []ledger.Archived
+	for _, path := range paths {
+		text := read(t, path)
+		var stored ledger.Ledger
+		require.NoError(t, json.Unmarshal([]byte(text), &stored))
+		for signature, f := range stored.Findings {
+			want = append(want, ledger.Archived{Signature: signature, Finding: f})
+		}
+
+		// The first search finds one of them again, and the second rewrites the ledger without it.
+		out := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(out, ledger.File), []byte(text), 0o644))
+		finish(t, scripted(out, want[len(want)-1].Signature))
+		finish(t, scripted(out, "valid"))
+		dirs = append(dirs, out)
 	}
-	l.Findings["b"] = ledger.Finding{Dir: "gone", Command: "sunder run --ledger part/gone/l.json"}
-	relocate(out, l)
-	require.Equal(t, "sunder run --ledger '"+out+"/run/l.json' --seed 1", l.Findings["a"].Command)
-	require.Equal(t, "sunder run '--schedule="+out+"/run/replays/s.json'", l.Findings["a"].Replay.Command)
-	require.Equal(t, "sunder run --ledger part/gone/l.json", l.Findings["b"].Command)
+
+	merged := t.TempDir()
+	require.Equal(t, reports.Passed, merge(t, merged, dirs...).Worst())
+	l, err := ledger.Read(merged)
+	require.NoError(t, err)
+	require.ElementsMatch(t, want, l.Archive)
+	require.Empty(t, l.Findings)
+	page := html.UnescapeString(read(t, merged, record.SearchPageFile))
+	for _, a := range want {
+		require.Contains(t, page, a.Signature)
+		require.Contains(t, page, a.Finding.Command)
+	}
 }
 
 // withBase gives a search a base, whose build fails with an error if that is not nil.
@@ -595,13 +629,8 @@ func TestCrashesWithOneFormerSignatureAreDistinct(t *testing.T) {
 	s = scripted(t.TempDir(), "valid")
 	s.FailFast = true
 	crashes(s)
-	first := time.Unix(1, 0).UTC()
-	s.Earlier = ledger.New("raft")
-	s.Earlier.Findings["log/nil"] = ledger.Finding{First: first, Last: first}
 	finish(t, s)
 	l, err := ledger.Read(s.Out)
 	require.NoError(t, err)
 	require.Len(t, l.Findings, 2)
-	require.Equal(t, first, l.Findings["log/here"].First)
-	require.True(t, l.Findings["log/there"].First.After(first))
 }

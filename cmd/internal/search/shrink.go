@@ -3,13 +3,11 @@ package search
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -25,22 +23,16 @@ const (
 // A pending finding waits to be shrunk. dir is the run that first showed it.
 type pending struct{ signature, dir string }
 
-// serverOf names the server that a reproducer is valid for.
-func serverOf(test history.Test) string { return strings.TrimSpace(test.Target + " " + test.Bug) }
-
 // queue plans to shrink a run's first new finding, unless that has a reproducer, or a later release has a fix, so that
 // there is nothing to report.
-func (s *state) queue(run Run, h *history.History) {
+func (s *state) queue(run Run, h *history.History, result record.Result) {
 	all := run.End.Signatures()
 	i := slices.IndexFunc(all, func(signature string) bool { return !s.seen[signature] })
 	test, ok := h.Test()
 	if i < 0 || !ok || s.FailFast {
 		return
 	}
-	remembered := slices.ContainsFunc(s.dir.Result().Tracked, func(t record.Tracked) bool {
-		return t.Signature == all[i] && t.Example.Measured
-	})
-	hasReproducer := remembered || works(s.earlier[all[i]].Replay, serverOf(test))
+	hasReproducer := reproducerOf(s.Out, findingOf(result, all[i])) != nil
 	if !hasReproducer && !hasFix(all[i], run.End.Violations, test.KnownBugs) {
 		s.pending = append(s.pending, pending{all[i], run.Dir})
 	}
@@ -99,16 +91,7 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) er
 	}
 
 	s.say("%s: %s", p.signature, remark.Text)
-	replay := &ledger.Replay{At: time.Now(), Command: run.Test.Command, Tries: result.Made, Server: serverOf(run.Test)}
-	s.replays[p.signature] = replay
-	if remark.Hits == 0 {
-		return nil
-	}
-	replay.Command = remark.Command
-	replay.Tries = remark.Tries
-	replay.Reproduced = remark.Hits
-	replay.Files = []string{filepath.Join(result.Hit.Dir, reproducer.File)}
-	if s.Base == nil {
+	if remark.Hits == 0 || s.Base == nil {
 		return nil
 	}
 	return s.remarkOnBase([]string{p.signature}, s.tryBase(ctx, run, []reproducer.Reproducer{result.Reproducer}))
@@ -121,13 +104,5 @@ func hasFix(signature string, ofRun []record.Violation, bugs []history.KnownBug)
 	return slices.ContainsFunc(ofRun, func(other record.Violation) bool {
 		fixed := func(b history.KnownBug) bool { return b.FixedIn != "" && slices.ContainsFunc(other.Names(), b.Causes) }
 		return strings.HasPrefix(other.Signature, checker+"/") && slices.ContainsFunc(bugs, fixed)
-	})
-}
-
-// works reports whether a replay, which may be nil, has reproduced its finding and can still be run for a server.
-func works(r *ledger.Replay, server string) bool {
-	return r != nil && r.Reproduced > 0 && r.Server == server && !slices.ContainsFunc(r.Files, func(path string) bool {
-		_, err := os.Stat(path)
-		return err != nil
 	})
 }

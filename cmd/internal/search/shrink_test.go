@@ -42,7 +42,9 @@ func TestAllOutputsNameTheReproducer(t *testing.T) {
 		require.NoError(t, err)
 		replay := l.Findings["log/a"].Replay
 		require.Equal(t, command, replay.Command)
-		require.True(t, works(replay, "raft"), "%+v", replay)
+		require.Equal(t, r.Rate, reproducer.Rate{Hits: replay.Reproduced, Tries: replay.Tries})
+		require.Equal(t, "raft", replay.Server)
+		require.FileExists(t, replay.Files[0])
 	}
 	out, merged := t.TempDir(), t.TempDir()
 	requireNamed(out, finish(t, scripted(out, "log/a")))
@@ -96,12 +98,14 @@ func TestTheBaseRunsTheReproducer(t *testing.T) {
 
 func TestLaterNightsRunTheReproducerOfASearch(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "memory")
+	news := 0
 	night := func(run, try string) (_ reports.SuiteFinding, tries int) {
 		s := scripted(t.TempDir(), run)
 		override(s, "--profile=fixed", try)
 		m := memory.Open(t.Context(), s.System, path, memory.Options{Limit: 100 << 20})
 		defer m.Close()
 		s.Nights.Memory = m
+		s.Ended = func(r Run) { news += len(r.New) }
 		s.Repeater = &record.Repeater{Plan: recordtest.Plan, Shrinker: s.Shrinker, Budget: time.Hour}
 		result := finish(t, s)
 		require.NoError(t, os.RemoveAll(s.Out))
@@ -111,6 +115,7 @@ func TestLaterNightsRunTheReproducerOfASearch(t *testing.T) {
 	night("log/a", "log/a")
 	f, tries := night("log/a", "log/a")
 	require.Equal(t, 1, tries, "it is not shrunk again")
+	require.Equal(t, 1, news, "it is new only once")
 	require.Equal(t, "3", reproducerIn(t, path, f.Command).Flags["nodes"])
 
 	f, _ = night("valid", "tested-too-little")
