@@ -76,7 +76,8 @@ func reproducerOf(out string, f reports.SuiteFinding) *ledger.Replay {
 		return nil
 	}
 	r, err := reproducer.ReadStored(path)
-	if err != nil || r.Finding != f.Signature { // a try for one finding may be the first run with another
+	// Every try has such a file, but without a rate. It may be the first run with another finding.
+	if err != nil || r.Rate.Hits == 0 || !reproducer.SameBug(r.Finding, f.Signature) {
 		return nil
 	}
 	return &ledger.Replay{

@@ -427,6 +427,7 @@ func TestATryMayFindSomethingElse(t *testing.T) {
 		l, err := ledger.Read(s.Out)
 		require.NoError(t, err)
 		require.Nil(t, l.Findings["log/a"].Replay, "it was not shrunk")
+		require.Equal(t, signature == "log/z", l.Findings[signature].Replay != nil, signature)
 	}
 }
 
