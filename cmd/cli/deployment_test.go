@@ -27,12 +27,11 @@ func TestServerConfigurations(t *testing.T) {
 	}
 }
 
-// Consul needs no tool for it. The nightly tier restores etcd. The fault is no partition, after which Consul's gossip
-// can take longer to reconnect than a run waits.
+// Consul needs no tool for it. The nightly tier restores etcd.
 func TestConsulIsRestored(t *testing.T) {
 	needNamespaces(t, "consul")
 	t.Parallel()
-	stdout, _ := live(t, child.Valid, slowFailovers.run(t, "--target consul --restore --workload wait,register", "kill n1")...)
+	stdout, _ := live(t, child.Valid, slowFailovers.run(t, "--target consul --restore --workload wait,register", "isolate n1")...)
 	require.Regexp(t, `restore +valid +3 members restored`, stdout)
 }
 

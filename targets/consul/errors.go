@@ -21,7 +21,7 @@ type proof struct {
 // proofs lists those errors, except for [neverAppended]. Any other leaves the outcome unknown.
 var proofs = []proof{
 	{http.StatusInternalServerError, "No cluster leader", "ForwardRPC knew no leader, and gave up before proposing"},
-	{http.StatusInternalServerError, "Raft leader not found in server lookup mapping", "getLeader precedes forwarding"},
+	{http.StatusInternalServerError, leaderNotInGossip, "getLeader precedes forwarding"},
 	{http.StatusInternalServerError, "rpc error getting client", "no connection to the leader (agent/pool, getClient)"},
 	{http.StatusTooManyRequests, "", "the limiter refuses a request before it is handled"},
 	{http.StatusBadRequest, "", "the request is refused before it is handled"},

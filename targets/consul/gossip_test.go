@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -46,4 +47,12 @@ func TestSeparateGossipPoolsAreJoined(t *testing.T) {
 	}
 	require.Len(t, joins, 2)
 	require.Equal(t, []string{"n3 joins 127.0.0.1:8301", "n3 joins 127.0.0.2:8301"}, []string{<-joins, <-joins})
+}
+
+func TestOnlyALeaderMissingFromGossipGetsMoreTime(t *testing.T) {
+	for message, want := range map[string]time.Duration{leaderNotInGossip: gossipRecovery, "No cluster leader": 0} {
+		var transient interface{ RecoversWithin() time.Duration }
+		require.ErrorAs(t, classify(http.StatusInternalServerError, message), &transient)
+		require.Equal(t, want, transient.RecoversWithin(), message)
+	}
 }

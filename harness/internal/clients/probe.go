@@ -2,6 +2,7 @@ package clients
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -39,6 +40,13 @@ type probe struct {
 	unasked int
 }
 
+// A transientError is an error that a correct member may give for longer than a probe's patience, because only a timer
+// of its own ends it. The probe then waits that long for this member.
+type transientError interface {
+	error
+	RecoversWithin() time.Duration
+}
+
 // A question is one kind of call that has not been answered yet.
 type question struct {
 	group *clientGroup
@@ -46,6 +54,8 @@ type question struct {
 	node  string // empty if the answer of any member is enough
 	// lenient says that a prompt error is an answer too, because it is unknown which errors the member may give.
 	lenient bool
+	// patience replaces the probe's if it is longer; see [transientError].
+	patience time.Duration
 
 	taken       bool      // a client is making a call
 	due         time.Time // of the next call
@@ -134,7 +144,10 @@ func (pr *probe) outcome(patience, grace time.Duration) (unanswered []history.Un
 	pr.open = slices.DeleteFunc(pr.open, func(q *question) bool { return q.calls == 0 && waited(q, grace) })
 	pr.unasked += before - len(pr.open)
 
-	failed := func(q *question) bool { return q.last.Sub(q.first) >= patience || waited(q, max(patience, grace)) }
+	failed := func(q *question) bool {
+		limit := max(patience, q.patience)
+		return q.last.Sub(q.first) >= limit || waited(q, max(limit, grace))
+	}
 	if !slices.ContainsFunc(pr.open, failed) {
 		return nil, len(pr.open) == 0
 	}
@@ -196,6 +209,14 @@ func (pr *probe) settle(q *question, began time.Time, err error, timing *history
 	q.calls++
 	q.last = began
 	q.err = err
+
+	if transient, ok := errors.AsType[transientError](err); ok {
+		for _, other := range pr.open {
+			if other.node == q.node { // its other calls may time out instead
+				other.patience = max(other.patience, transient.RecoversWithin())
+			}
+		}
+	}
 }
 
 func (pr *probe) close(q *question) {

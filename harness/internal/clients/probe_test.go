@@ -2,6 +2,7 @@ package clients
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,4 +29,42 @@ func TestQuestionsThatNoClientTakes(t *testing.T) {
 		require.Len(t, unanswered, 1)
 		require.Equal(t, "put", unanswered[0].F)
 	})
+}
+
+type recoversWithin time.Duration
+
+func (recoversWithin) Error() string                   { return "not yet" }
+func (r recoversWithin) RecoversWithin() time.Duration { return time.Duration(r) }
+
+// A put at n1 gets the error once, and a get keeps timing out.
+func TestATransientErrorExtendsThePatienceForItsMember(t *testing.T) {
+	const patience, grace = 30 * time.Second, 2 * time.Second
+	for name, tt := range map[string]struct {
+		err   recoversWithin
+		stuck string
+		want  time.Duration
+	}{
+		"that member":       {recoversWithin(time.Minute), "n1", time.Minute},
+		"another member":    {recoversWithin(time.Minute), "n2", patience},
+		"an ordinary error": {0, "n1", patience},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				put := &question{group: &clientGroup{}, f: "put", node: "n1"}
+				get := &question{group: &clientGroup{}, f: "get", node: tt.stuck}
+				pr := &probe{open: []*question{put, get}}
+				began := time.Now()
+				pr.settle(put, began, fmt.Errorf("put: %w", tt.err), nil)
+
+				for {
+					pr.settle(get, time.Now(), context.DeadlineExceeded, nil)
+					if _, over := pr.outcome(patience, grace); over {
+						break
+					}
+					time.Sleep(time.Second)
+				}
+				require.Equal(t, tt.want, time.Since(began))
+			})
+		})
+	}
 }
