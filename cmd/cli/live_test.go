@@ -26,27 +26,28 @@ func short(t *testing.T, more ...string) []string {
 
 // timetable spaces faults so that a run has a verdict whichever nodes they hit.
 type timetable struct {
-	hold time.Duration // of each fault
-	rest time.Duration // before each fault; a second if it is 0
-	tail time.Duration // load after the last fault; longer than an election
+	warmUp time.Duration // added before the first fault, for servers whose first writes may wait for a busy disk
+	hold   time.Duration // of each fault
+	rest   time.Duration // before each fault; a second if it is 0
+	tail   time.Duration // load after the last fault; longer than an election
 }
 
 // fastElections suits the built-in Raft, slowElections etcd, Consul and ZooKeeper.
 var (
 	fastElections = timetable{hold: time.Second, tail: 2 * time.Second}
-	slowElections = timetable{hold: 3 * time.Second, tail: 4 * time.Second}
+	slowElections = timetable{warmUp: time.Second, hold: 3 * time.Second, tail: 4 * time.Second}
 )
 
 // slowFailovers suits runs of etcd and Consul in which every fault may remove the leader. A verdict needs calls that
 // succeed during a fault. Consul's followers miss their leader after up to 3 s, a failed election takes up to 2 s more,
 // and clients that called the old leader wait another second.
-var slowFailovers = timetable{hold: 7 * time.Second, tail: slowElections.tail}
+var slowFailovers = timetable{warmUp: slowElections.warmUp, hold: 7 * time.Second, tail: slowElections.tail}
 
 // run returns the command line of a three-node run that injects faults one after the other. A fault is written as in a
 // schedule, such as "isolate leader"; flags are separated by spaces.
 func (tt timetable) run(t *testing.T, flags string, faults ...string) []string {
 	rest := cmp.Or(tt.rest, time.Second)
-	schedule, at := "faults:\n", time.Duration(0)
+	schedule, at := "faults:\n", tt.warmUp
 	for _, fault := range faults {
 		schedule += fmt.Sprintf("  - at %s %s for %s\n", at+rest, fault, tt.hold)
 		at += rest + tt.hold
