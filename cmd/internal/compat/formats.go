@@ -16,13 +16,12 @@ import (
 // Formats lists the JSON and YAML fields and the HTTP routes in Go source, as sorted lines:
 //
 //	json reports.Suite: name           a field of an exported type
-//	json reports: schema summary ...   all fields of an unexported or unnamed type
+//	json reports: schema summary ...   all fields of an unexported or unnamed type, and those that it embeds
 //	route reports: GET /api/live
 //
 // Lines of the last two kinds name only the top-level directory, because such code may be renamed or moved. Files that
 // skip accepts, and tests, are left out. A type that has moved is also listed under the alias that it left behind.
 func Formats(source fs.FS, skip func(path string) bool) (string, error) {
-	var lines []string
 	files := map[string][]*ast.File{} // by directory
 	err := fs.WalkDir(source, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -41,51 +40,89 @@ func Formats(source fs.FS, skip func(path string) bool) (string, error) {
 		if err != nil {
 			return err
 		}
-		lines = append(lines, formatsOf(file, path.Dir(name))...)
 		files[path.Dir(name)] = append(files[path.Dir(name)], file)
 		return nil
 	})
 	if err != nil {
 		return "", fmt.Errorf("listing formats: %w", err)
 	}
-	return Listing(append(lines, aliasFormats(files)...)), nil
+
+	all := structsOf(files)
+	lines := aliasFormats(files, all)
+	for dir, inDir := range files {
+		for _, file := range inDir {
+			lines = append(lines, formatsOf(file, dir, all)...)
+		}
+	}
+	return Listing(lines), nil
 }
 
-// aliasFormats lists the fields of structs under their exported aliases.
-func aliasFormats(files map[string][]*ast.File) (lines []string) {
-	structs, aliases := map[string]*ast.StructType{}, map[string]string{} // by directory.Name
+// A declaration is a struct type in its file.
+type declaration struct {
+	*ast.StructType
+	file *ast.File
+	dir  string
+}
+
+// structs has the named struct types by directory.Name.
+type structs map[string]declaration
+
+func structsOf(files map[string][]*ast.File) structs {
+	all := structs{}
 	for dir, inDir := range files {
 		for _, file := range inDir {
 			for n := range ast.Preorder(file) {
-				spec, ok := n.(*ast.TypeSpec)
-				if !ok || !spec.Name.IsExported() {
-					continue
-				}
-				name := dir + "." + spec.Name.Name
-				switch to := spec.Type.(type) {
-				case *ast.StructType:
-					structs[name] = to
-				case *ast.Ident:
-					aliases[name] = dir + "." + to.Name
-				case *ast.SelectorExpr:
-					aliases[name] = importedAs(file, to.X.(*ast.Ident).Name) + "." + to.Sel.Name
-				}
-				if !spec.Assign.IsValid() || isInternal(dir) {
-					delete(aliases, name)
+				if spec, ok := n.(*ast.TypeSpec); ok {
+					if s, ok := spec.Type.(*ast.StructType); ok {
+						all[dir+"."+spec.Name.Name] = declaration{s, file, dir}
+					}
 				}
 			}
 		}
 	}
-	for alias, to := range aliases {
-		for to != "" && structs[to] == nil { // remove the module's path
-			_, to, _ = strings.Cut(to, "/")
+	return all
+}
+
+// find returns the struct that an expression in a file names, if any.
+func (all structs) find(name ast.Expr, file *ast.File, dir string) (d declaration, ok bool) {
+	var key string
+	switch name := name.(type) {
+	case *ast.Ident:
+		key = dir + "." + name.Name
+	case *ast.SelectorExpr:
+		key = importedAs(file, name.X.(*ast.Ident).Name) + "." + name.Sel.Name
+	}
+	for ; key != "" && !ok; _, key, _ = strings.Cut(key, "/") { // remove the module's path
+		d, ok = all[key]
+	}
+	return d, ok
+}
+
+// promoted returns the JSON keys that a struct has through the structs that it embeds.
+func (all structs) promoted(d declaration) (keys []string) {
+	for _, field := range d.Fields.List {
+		if embedded, ok := all.find(field.Type, d.file, d.dir); ok && field.Names == nil && field.Tag == nil {
+			keys = slices.Concat(keys, keysOf(embedded.StructType, "json"), all.promoted(embedded))
 		}
-		if to == "" {
-			continue
-		}
-		for _, encoding := range encodings {
-			for _, key := range keysOf(structs[to], encoding) {
-				lines = append(lines, encoding+" "+alias+": "+key)
+	}
+	return keys
+}
+
+// aliasFormats lists the fields of structs under their exported aliases.
+func aliasFormats(files map[string][]*ast.File, all structs) (lines []string) {
+	for dir, inDir := range files {
+		for _, file := range inDir {
+			for n := range ast.Preorder(file) {
+				spec, ok := n.(*ast.TypeSpec)
+				if !ok || !spec.Name.IsExported() || !spec.Assign.IsValid() || isInternal(dir) {
+					continue
+				}
+				to, ok := all.find(spec.Type, file, dir)
+				for i := 0; ok && i < len(encodings); i++ {
+					for _, key := range keysOf(to.StructType, encodings[i]) {
+						lines = append(lines, encodings[i]+" "+dir+"."+spec.Name.Name+": "+key)
+					}
+				}
 			}
 		}
 	}
@@ -104,7 +141,7 @@ func importedAs(file *ast.File, name string) string {
 
 var encodings = []string{"json", "yaml"}
 
-func formatsOf(file *ast.File, dir string) (lines []string) {
+func formatsOf(file *ast.File, dir string, all structs) (lines []string) {
 	tree, _, _ := strings.Cut(dir, "/")
 	if strings.HasPrefix(dir, "harness/fleet/ssh") {
 		tree = "cmd" // where the releases list the hosts file
@@ -124,6 +161,10 @@ func formatsOf(file *ast.File, dir string) (lines []string) {
 						lines = append(lines, encoding+" "+name+": "+key)
 					}
 				} else if len(keys) > 0 {
+					if encoding == "json" {
+						keys = slices.Concat(keys, all.promoted(declaration{n, file, dir}))
+						keys = slices.Compact(slices.Sorted(slices.Values(keys)))
+					}
 					lines = append(lines, encoding+" "+tree+": "+strings.Join(keys, " "))
 				}
 			}
