@@ -19,11 +19,14 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/memory"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness"
 )
@@ -40,15 +43,15 @@ type nightFlags struct {
 	memory *memory.Memory
 }
 
-// declare declares the flags. repeats says that the command makes runs.
-func (f *nightFlags) declare(flags *pflag.FlagSet, repeats bool) {
+// declare declares the flags. makesRuns says that the command makes runs.
+func (f *nightFlags) declare(flags *pflag.FlagSet, makesRuns bool) {
 	f.flags = flags
 	flags.StringVar(&f.dir, "memory", "",
 		"`directory` that remembers findings from night to night; a shard only reads it, and the merge adds the night")
 	flags.Uint32Var(&f.limit, "memory-limit", 500, "size of that directory in `MiB`; the evidence of open findings stays")
 	flags.Var(&f.accept, "pass-despite",
-		"YAML file of findings, as for --accept, that do not fail the job; their runs stay invalid")
-	if repeats {
+		"YAML file of findings, as for --accept: those with a ticket do not fail the job, and fixed ones leave its page")
+	if makesRuns {
 		flags.DurationVar(&f.repeatBudget, "repeat-budget", 0,
 			"time for shrinking and repeating the open findings of --memory (default a fifth of the whole time)")
 	}
@@ -79,7 +82,7 @@ func (f *nightFlags) check(out string) error {
 func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights {
 	f.accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	f.accept.WarnOfConditions(cmd.ErrOrStderr())
-	nights := record.Nights{Accepted: f.accept.Reasons(), Limited: f.accept.Limited()}
+	nights := record.Nights{Tickets: f.accept.Tickets()}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}
 		f.memory = memory.Open(cmd.Context(), a.system(), f.dir, options)
@@ -95,32 +98,36 @@ func (f *nightFlags) close() {
 }
 
 // repeater returns a repeater without a plan. share is its default budget, and left is all the time that remains.
-func (f *nightFlags) repeater(say io.Writer, share, left time.Duration) record.Repeater {
-	r := record.Repeater{Budget: min(share, left), Grace: min(record.RepeatShare*share, left)}
+func (f *nightFlags) repeater(say io.Writer, share, left time.Duration) repeats.Repeater {
+	r := repeats.Repeater{Budget: min(share, left), Grace: min(repeats.Share*share, left)}
 	if f.flags.Changed("repeat-budget") {
-		r = record.Repeater{Budget: min(f.repeatBudget, left)}
+		r = repeats.Repeater{Budget: min(f.repeatBudget, left)}
 	}
-	r.Ended = func(signatures []string, result string) {
-		fmt.Fprintln(say, console.OneLine(fmt.Sprintf("repeat of %s: %s", strings.Join(signatures, ", "), result)))
+	r.Ended = func(signature, result string) {
+		fmt.Fprintln(say, console.OneLine(fmt.Sprintf("repeat of %s: %s", signature, result)))
 	}
 	return r
 }
 
-// repeatOf returns the reproducer of a finding for tonight's server. dir has its example.
+// repeatOf returns the reproducer of the example in a directory, for tonight's server.
 //
 // What the memory has stored is data. It supplies only the steps, their speed and [reproducer.LoadFlags], which are
 // validated like a command line. All else comes from tonight's arguments,
-// and from what they randomize with the example's seed.
-func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run record.RepeatRun, err error) {
+// and from what they randomize with the example's seed and profile.
+func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run repeats.Run, err error) {
 	stored, err := reproducer.ReadStored(filepath.Join(dir, reproducer.File))
 	isTry := err == nil
-	if !isTry && t.Example.Measured {
+	if !isTry && e.Measured {
 		return run, fmt.Errorf("its reproducer is lost: %w", err)
 	}
 	if !isTry {
-		stored = reproducer.Reproducer{}.With(t.Example.Settings)
+		stored = reproducer.Reproducer{}.With(e.Settings)
 	}
-	p, err := a.planWithSeed(t, string(stored.Seed), tonight)
+	input := filepath.Join(dir, ledger.InputFile)
+	if _, err := ledger.Read(input); err == nil { // a search has chosen the faults with it
+		tonight = append(slices.Clip(tonight), "--ledger="+input)
+	}
+	p, err := a.planWithSeed(e, string(stored.Seed), tonight)
 	if err != nil {
 		return run, err
 	}
@@ -135,14 +142,14 @@ func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run recor
 			continue
 		}
 		options = options.Common(flag, settings) // shrinking may have removed it
-		if lost := settings.Common(flag, options)[flag] != settings[flag]; lost && t.Example.Measured {
+		if lost := settings.Common(flag, options)[flag] != settings[flag]; lost && e.Measured {
 			return run, fmt.Errorf("its seed no longer gives the --%s of its reproducer", flag)
 		}
 	}
 	for _, flag := range fromMemory {
 		if value, ok := settings[flag]; ok {
 			options[flag] = value
-		} else if isTry {
+		} else {
 			delete(options, flag)
 		}
 	}
@@ -153,7 +160,7 @@ func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run recor
 		options["fleet"] = cmp.Or(stored.Fleet, spec.FleetAuto)
 	}
 
-	run.Reproducer = reproducer.Reproducer{Finding: t.Signature, Schedule: stored.Schedule}.With(a.changed(options))
+	run.Reproducer = reproducer.Reproducer{Finding: e.Signature, Schedule: stored.Schedule}.With(a.changed(options))
 	run.Reproducer.FindSecrets(p.Test.About.Drawn)
 	run.Pin = slices.DeleteFunc(slices.Clone(tonight), func(arg string) bool {
 		return !strings.HasPrefix(arg, "--check-") && !strings.HasPrefix(arg, "--"+spec.PinFlag+"=")
@@ -163,13 +170,13 @@ func (a app) repeatOf(t record.Tracked, dir string, tonight []string) (run recor
 	return run, nil
 }
 
-// planWithSeed plans tonight's run with the seed of a finding's example, and with the race detector if that had it.
-func (a app) planWithSeed(t record.Tracked, seed string, tonight []string) (*spec.Plan, error) {
+// planWithSeed plans tonight's run with the seed and the profile of an example, and with its race detector.
+func (a app) planWithSeed(e tracking.Example, seed string, tonight []string) (*spec.Plan, error) {
 	if seed == "" {
 		return nil, errors.New("the settings of its run were not recorded")
 	}
 	args := append(slices.Clone(tonight), "--seed="+seed)
-	if t.NeedsRaceDetector() {
+	if e.NeedsRaceDetector() {
 		race, err := a.raceArgsOf(tonight)
 		if err != nil {
 			return nil, err
@@ -177,7 +184,10 @@ func (a app) planWithSeed(t record.Tracked, seed string, tonight []string) (*spe
 		args = append(args, race...)
 	}
 
-	p, err := a.planOf(args)
+	p, err := a.planOf(append(slices.Clip(args), "--profile="+e.Profile))
+	if err != nil { // the profile is not known, or tonight's flags need their own
+		p, err = a.planOf(args)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -210,23 +220,23 @@ func longest(t *harness.Test) time.Duration {
 func (f *suiteFlags) repeatFindings(
 	cmd *cobra.Command, d *record.Dir, deadline time.Time, own, all []suite.Cell,
 ) error {
-	share := cmp.Or(f.budget/record.RepeatShare, d.Job().Took/(record.RepeatShare-1))
+	share := cmp.Or(f.budget/repeats.Share, d.Job().Took/(repeats.Share-1))
 	left := time.Duration(math.MaxInt64)
 	if !deadline.IsZero() {
 		left = time.Until(deadline)
 	}
 	r := f.nights.repeater(cmd.ErrOrStderr(), share, left)
 	r.Shrinker = f.shrinker()
-	r.Plan = func(t record.Tracked, dir string) (run record.RepeatRun, err error) {
-		class, err := f.classFor(t, all)
+	r.Plan = func(target string, s tracking.Source, dir string) (run repeats.Run, err error) {
+		class, err := f.classFor(target, cmp.Or(s.StandIn, s.Class), all)
 		if err != nil {
 			return run, err
 		}
 		i := slices.IndexFunc(own, func(c suite.Cell) bool { return c.Class() == class })
 		if i < 0 {
-			return run, record.ErrOtherShard
+			return run, repeats.ErrOtherShard
 		}
-		run, err = f.repeatOf(t, dir, own[i].Args())
+		run, err = f.repeatOf(s.Example, dir, own[i].Args())
 		run.Case = i
 		return run, err
 	}
@@ -235,23 +245,26 @@ func (f *suiteFlags) repeatFindings(
 
 // classFor returns the class of the test cases that repeat a finding: the one that found it or, if the suite has
 // changed since, the most similar one with the same target.
-func (f *suiteFlags) classFor(t record.Tracked, all []suite.Cell) (best string, err error) {
+func (f *suiteFlags) classFor(target, class string, all []suite.Cell) (best string, err error) {
 	words := func(class string) []string {
 		return strings.FieldsFunc(class, func(r rune) bool { return strings.ContainsRune("/ @.", r) })
 	}
-	wanted := words(t.Example.Class)
+	wanted := words(class)
 	targets := map[string]string{} // a target file has a name of its own
 	least := math.MaxInt
 	for _, c := range all {
 		c = f.override(c)
 		if _, known := targets[c.Target]; !known {
-			test, _ := f.describe(c.Args())
-			targets[c.Target] = record.TargetOf(test.About.Target)
+			test, ok := f.describe(c.Args())
+			if !ok { // it may be the target
+				err = fmt.Errorf("%s cannot be run", c.Name())
+			}
+			targets[c.Target] = tracking.TargetOf(test.About.Target)
 		}
-		if targets[c.Target] != t.Target {
+		if targets[c.Target] != target {
 			continue
 		}
-		if c.Class() == t.Example.Class {
+		if c.Class() == class {
 			return c.Class(), nil
 		}
 
@@ -269,20 +282,20 @@ func (f *suiteFlags) classFor(t record.Tracked, all []suite.Cell) (best string, 
 		}
 	}
 	if best == "" {
-		return "", fmt.Errorf("the suite has no test case of %s", t.Target)
+		return "", cmp.Or(err, repeats.ErrNoTarget)
 	}
 	return best, nil
 }
 
-// repeater returns the repeater of a search, which runs before its other runs.
-func (f *searchFlags) repeater(say io.Writer, args []string) *record.Repeater {
-	r := f.nights.repeater(say, f.budget/record.RepeatShare, f.budget)
+// repeater returns the repeater of a search of the target own, which runs before its other runs.
+func (f *searchFlags) repeater(say io.Writer, own string, args []string) *repeats.Repeater {
+	r := f.nights.repeater(say, f.budget/repeats.Share, f.budget)
 	r.Shrinker = f.shrinker()
-	r.Plan = func(t record.Tracked, dir string) (record.RepeatRun, error) {
-		if input := f.nights.memory.LedgerInput(t); input != "" {
-			return f.repeatOf(t, dir, append(slices.Clip(args), "--ledger="+input))
+	r.Plan = func(target string, s tracking.Source, dir string) (repeats.Run, error) {
+		if target != own {
+			return repeats.Run{}, repeats.ErrNoTarget
 		}
-		return f.repeatOf(t, dir, args)
+		return f.repeatOf(s.Example, dir, args)
 	}
 	return &r
 }
@@ -290,12 +303,15 @@ func (f *searchFlags) repeater(say io.Writer, args []string) *record.Repeater {
 // patchVersion matches a version, of which a release series has only the first group.
 var patchVersion = regexp.MustCompile(`(v\d+\.\d+)\.\d+`)
 
-// series returns the name of a search in a memory. It survives a fix, but differs between deployments.
-func (f *searchFlags) series() string {
-	target := localName(f.ofRuns.Lookup("target").Value.String())
+// suiteSeries returns the name of the suite with a file or a name in a memory.
+func suiteSeries(name string) string { return strings.TrimSuffix(localName(name), filepath.Ext(name)) }
+
+// searchSeries returns the name of a search in a memory. It survives a fix, but differs between deployments.
+func searchSeries(flags *pflag.FlagSet) string {
+	target := localName(flags.Lookup("target").Value.String())
 	name := record.SearchPrefix + patchVersion.ReplaceAllString(target, "$1")
-	if f.ofRuns.Changed("server-config") {
-		name += " with " + localName(spec.FlagValue(f.ofRuns.Lookup("server-config")))
+	if flags.Changed("server-config") {
+		name += " with " + localName(spec.FlagValue(flags.Lookup("server-config")))
 	}
 	return name
 }

@@ -9,8 +9,9 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -19,13 +20,13 @@ func TestARepeatTakesOnlySeedLoadAndFaultsFromTheMemory(t *testing.T) {
 	original, ok := a.describe([]string{"--target=etcd", "--seed=5"})
 	require.True(t, ok)
 	flagsOfServer := original.About.Options["target-flag"]
-	var finding record.Tracked
-	finding.Example.Settings = original.About.Options
+	var example tracking.Example
+	example.Settings = original.About.Options
 	for _, flag := range []string{"target", "program", "out", "target-flag", "hosts", "schedule"} {
-		finding.Example.Settings[flag] = "/stored"
+		example.Settings[flag] = "/stored"
 	}
 
-	run, err := a.repeatOf(finding, t.TempDir(), []string{"--target=etcd", "--seed=9", "--time-limit=5m"})
+	run, err := a.repeatOf(example, t.TempDir(), []string{"--target=etcd", "--seed=9", "--time-limit=5m"})
 	require.NoError(t, err)
 	require.NotContains(t, fmt.Sprint(run.Reproducer.Args(""), run.Pin), "/stored")
 	repeated, ok := a.describe(run.Reproducer.Args(""))
@@ -35,8 +36,8 @@ func TestARepeatTakesOnlySeedLoadAndFaultsFromTheMemory(t *testing.T) {
 	require.Equal(t, original.About.Nemesis, repeated.About.Nemesis)
 	require.Equal(t, flagsOfServer, repeated.About.Options["target-flag"], "the seed chooses them again")
 
-	finding.Example.Settings["nemesis"] = "kill --program=/stored"
-	run, err = a.repeatOf(finding, t.TempDir(), []string{"--target=etcd"})
+	example.Settings["nemesis"] = "kill --program=/stored"
+	run, err = a.repeatOf(example, t.TempDir(), []string{"--target=etcd"})
 	require.NoError(t, err)
 	_, err = a.checkTry(run.Reproducer.Args(""))
 	require.ErrorContains(t, err, "nemesis")
@@ -66,11 +67,11 @@ flags:
   target-flag: data-dir=/stored,token=${SUNDER_SECRET_TOKEN}
 schedule: {every: 2s, faults: [at 1s kill leader for 500ms]}
 `))
-	var finding record.Tracked
-	finding.Signature = "linear/stale-read"
-	finding.Example.Measured = true
+	var example tracking.Example
+	example.Signature = "linear/stale-read"
+	example.Measured = true
 	tonight := []string{"--target=etcd@v3.6.16", "--target-flag=snapshot-count=77", "--nodes=5", "--nemesis=pause"}
-	run, err := a.repeatOf(finding, dir, tonight)
+	run, err := a.repeatOf(example, dir, tonight)
 	require.NoError(t, err)
 	r := run.Reproducer
 	require.NotContains(t, fmt.Sprint(r.Args(""), run.Pin), "stored")
@@ -82,7 +83,7 @@ schedule: {every: 2s, faults: [at 1s kill leader for 500ms]}
 		return err
 	}))
 
-	_, err = a.repeatOf(finding, t.TempDir(), tonight)
+	_, err = a.repeatOf(example, t.TempDir(), tonight)
 	require.ErrorContains(t, err, "its reproducer is lost")
 }
 
@@ -90,16 +91,12 @@ func TestAFindingIsRepeatedByTheMostSimilarTestCase(t *testing.T) {
 	f := suiteFlags{app: app{Catalogue: Default()}}
 	s, err := f.readSuite(writeFile(t, "s.yaml", "runs: [{target: [raft, etcd@v3.5.35, etcd@v3.6.16], nemesis: [pause, kill]}]"))
 	require.NoError(t, err)
-	var finding record.Tracked
-	finding.Target = "etcd"
-	finding.Example.Class = "etcd@v3.6.15/auto/register/kill"
-	class, err := f.classFor(finding, s.Cells)
+	class, err := f.classFor("etcd", "etcd@v3.6.15/auto/register/kill", s.Cells)
 	require.NoError(t, err)
 	require.Equal(t, "etcd@v3.6.16/auto/register/kill", class)
 
-	finding.Target = "consul"
-	_, err = f.classFor(finding, s.Cells)
-	require.Error(t, err)
+	_, err = f.classFor("consul", class, s.Cells)
+	require.ErrorIs(t, err, repeats.ErrNoTarget)
 }
 
 func TestBadFlagsOfTheMemory(t *testing.T) {
@@ -112,13 +109,13 @@ func TestBadFlagsOfTheMemory(t *testing.T) {
 
 func TestARepeatHasTheRaceDetectorOfItsExample(t *testing.T) {
 	a := app{Catalogue: Default()}
-	var recorded, earlier, plain record.Tracked
-	recorded.Example.Had = &reports.Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}
-	earlier.Last.Server = "etcd@v3.6.15+race"
-	for want, findings := range map[string][]record.Tracked{"etcd@v3.6.16+race": {recorded, earlier}, "etcd@v3.6.16": {plain}} {
-		for _, finding := range findings {
-			finding.Example.Settings = map[string]string{"seed": "5"}
-			run, err := a.repeatOf(finding, t.TempDir(), []string{"--target=etcd@v3.6.16"})
+	var recorded, earlier, plain tracking.Example
+	recorded.Had = &reports.Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}
+	earlier.Raced = true
+	for want, examples := range map[string][]tracking.Example{"etcd@v3.6.16+race": {recorded, earlier}, "etcd@v3.6.16": {plain}} {
+		for _, example := range examples {
+			example.Settings = map[string]string{"seed": "5"}
+			run, err := a.repeatOf(example, t.TempDir(), []string{"--target=etcd@v3.6.16"})
 			require.NoError(t, err)
 			test, _ := a.describe(run.Reproducer.Args(""))
 			require.Equal(t, want, test.About.Target)

@@ -101,8 +101,12 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 }
 
 // countFindings counts the findings of a search, with the tolerated ones that have become more frequent.
-func countFindings(s reports.Suite) int {
-	n := len(s.Findings)
+func countFindings(s reports.Suite) (n int) {
+	for _, f := range s.Findings {
+		if f.With == "" && (f.Open() || f.HitsTonight > 0) {
+			n++
+		}
+	}
 	for _, o := range s.Outcomes {
 		listed := slices.ContainsFunc(s.Findings, func(f reports.SuiteFinding) bool { return f.Signature == o.Name })
 		if o.Class == record.FindingsClass && o.Status == reports.Failed && !listed {
@@ -131,15 +135,20 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 				fmt.Fprintf(w, "%-8s %s\n", o.Status, console.OneLine(o.Why))
 			}
 		default:
-			fmt.Fprintf(w, "%-8s %s\n         %s\n", o.Status, console.OneLine(o.Name), console.OneLine(o.Why))
+			fmt.Fprintf(w, "%-8s %s\n", o.Status, console.OneLine(o.Name))
+			for line := range strings.Lines(o.Why) {
+				fmt.Fprintf(w, "         %s\n", console.OneLine(strings.TrimSpace(line)))
+			}
 			if o.Command != "" {
 				fmt.Fprintf(w, "         %s\n", console.EscapeLine(o.Command))
 			}
 		}
 	}
 	for _, f := range s.Findings {
-		line := fmt.Sprintf("%s: %s in %s: %s. %s", f.State, f.Signature, f.Target, f.Progress(), f.Unchecked)
-		fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line)))
+		if f.With == "" {
+			line := fmt.Sprintf("%s: %s: %s. %s", f.State, f.Title(), f.Progress(), f.Unchecked)
+			fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line)))
+		}
 	}
 	fmt.Fprintf(w, "%s: %s, in %s\n", s.Name, totals, s.Took.Round(time.Second))
 	fmt.Fprintln(w, filepath.Join(dir, page))

@@ -129,11 +129,11 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 		return result, err
 	}
 
-	s.Series = f.series()
+	s.Series = searchSeries(f.ofRuns)
 	s.Nights = f.nights.open(cmd, f.app, s.Shards > 0)
 	defer f.nights.close()
 	if f.nights.memory != nil {
-		s.Repeater = f.repeater(say, slices.Concat(s.Args, s.Pin))
+		s.Repeater = f.repeater(say, s.Target, slices.Concat(s.Args, s.Pin))
 		s.Earlier = cmp.Or(s.Earlier, ledger.New(s.Target))
 		if err := s.Earlier.Merge(f.nights.memory.Ledger(s.Target)); err != nil {
 			return result, cmdline.Usage(cmd, fmt.Errorf("--ledger: %w", err))

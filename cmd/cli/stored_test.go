@@ -290,7 +290,9 @@ func TestStoredSearches(t *testing.T) {
 			require.NotEmpty(t, l.Findings)
 			require.Subset(t, storedLedger(t, merged).Archive, l.Archive)
 			for signature := range l.Findings {
-				require.Equal(t, reports.Failed, statusesByName(whole)[signature], signature)
+				require.True(t, slices.ContainsFunc(whole.Outcomes, func(o reports.Outcome) bool {
+					return o.Status == reports.Failed && slices.Contains(strings.Fields(o.Signatures), signature)
+				}), signature)
 				require.Contains(t, storedLedger(t, merged).Findings, signature)
 				require.Contains(t, string(storedBytes(t, merged, "search.html")), signature)
 			}

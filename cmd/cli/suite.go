@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -161,6 +160,6 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	plan.Series = strings.TrimSuffix(localName(name), filepath.Ext(name))
+	plan.Series = suiteSeries(name)
 	return f.execute(cmd, plan, s.Cells, all)
 }

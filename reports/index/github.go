@@ -91,15 +91,16 @@ func Markdown(s reports.Suite) string {
 // writeFindings writes the table of findings, and the known bugs.
 func writeFindings(b *strings.Builder, s reports.Suite) {
 	const most = 50
-	if len(s.Findings) > 0 {
-		b.WriteString("\n| state | finding | seen | |\n| --- | --- | --- | --- |\n")
+	rows := slices.DeleteFunc(slices.Clone(s.Findings), func(f reports.SuiteFinding) bool { return f.With != "" })
+	if len(rows) > 0 {
+		b.WriteString("\n| state | finding | progress | |\n| --- | --- | --- | --- |\n")
 	}
-	for _, f := range s.Findings[:min(len(s.Findings), most)] {
-		fmt.Fprintf(b, "| %s | %s in %s | %s | %s |\n", markdown(string(f.State)), markdown(f.Signature),
-			markdown(f.Target), f.Progress(), markdown(strings.Join([]string{f.Sentence, f.Accepted, f.Unchecked}, " ")))
+	for _, f := range rows[:min(len(rows), most)] {
+		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", markdown(string(f.State)), markdown(f.Title()),
+			markdown(f.Progress()), markdown(strings.Join([]string{f.Sentence, f.Accepted, f.Unchecked}, " ")))
 	}
-	if len(s.Findings) > most {
-		fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(s.Findings)-most)
+	if len(rows) > most {
+		fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(rows)-most)
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
 		fmt.Fprintf(b, "\nIn %s: %s\n", view.Count(s.Caveats[caveat], "run"), markdown(caveat))

@@ -117,7 +117,9 @@ func JUnit(w io.Writer, s reports.Suite) error {
 func findingLines(s reports.Suite) string {
 	var b strings.Builder
 	for _, f := range s.Findings {
-		fmt.Fprintf(&b, "%s: %s in %s: %s\n", f.State, f.Signature, f.Target, f.Progress())
+		if f.With == "" {
+			fmt.Fprintf(&b, "%s: %s: %s\n", f.State, f.Title(), f.Progress())
+		}
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
 		fmt.Fprintf(&b, "in %s: %s\n", view.Count(s.Caveats[caveat], "run"), caveat)

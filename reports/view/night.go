@@ -3,7 +3,9 @@ package view
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -29,17 +31,17 @@ func states(findings []reports.SuiteFinding) string {
 	return strings.Join(words, ", ")
 }
 
-// A row is a finding, and those that occur only together with it.
+// A row is the first finding of a bug, and the other ones.
 type row struct {
 	reports.SuiteFinding
-	Others []reports.SuiteFinding
+	Members []reports.SuiteFinding
 }
 
 // rows groups findings, each of which follows the one that it occurs with.
 func rows(findings []reports.SuiteFinding) (all []row) {
 	for _, f := range findings {
 		if last := len(all) - 1; f.With != "" && last >= 0 {
-			all[last].Others = append(all[last].Others, f)
+			all[last].Members = append(all[last].Members, f)
 		} else {
 			all = append(all, row{SuiteFinding: f})
 		}
@@ -49,19 +51,67 @@ func rows(findings []reports.SuiteFinding) (all []row) {
 
 // Advice says what to do about a finding.
 func (r row) Advice() string {
+	const manyNights = 7
 	switch {
 	case r.State == reports.StateClosed:
-		return "It is probably fixed, and needs no more tests."
+		return "Nothing to do: it is probably fixed."
+	case r.State == reports.StateFixed, r.State == reports.StateObsolete:
+		return "Nothing to do. If it shows again, the night fails."
 	case r.State == reports.StateAccepted:
-		return "It does not fail the job: " + r.Accepted
+		return "Once it is fixed, settle it as fixed. Until then it fails no night:"
+	case r.Settled != "" && (r.HitsTonight > 0 || r.State == reports.StateReturned):
+		return fmt.Sprintf("It was declared %s, but showed again. Fix it, or replace that entry with a ticket.", r.Settled)
 	case r.State == reports.StateReturned:
-		return "It had been closed. Look for a regression."
-	case r.HitsTonight == 0:
-		return "It is not shown to be fixed. Later nights test it again."
-	case r.State == reports.StateOngoing:
-		return "It showed again. Fix it, or list it with a ticket in --pass-despite."
+		return "It had been closed. Look for a regression, and fix it or give it a ticket."
+	case r.HitsTonight > 0, r.State == reports.StateNew:
+		return "Fix it, or give it a ticket."
+	case r.Blocked != "":
+		return "It cannot close by itself now. Remove what blocks it, or settle it if it is fixed or obsolete."
+	case r.NightsLeft == 0 || r.NightsLeft > manyNights:
+		return "It did not show, but may still be there. If it is fixed, settle it; otherwise give it a ticket."
 	}
-	return "Fix it, or list it with a ticket in --pass-despite."
+	return "It did not show. Wait for it to close by itself, or settle it if it is fixed."
+}
+
+var webAddress = regexp.MustCompile(`https?://[^\s<>"]*[^\s<>".,;)]`)
+
+// TicketURL returns the first web address in the reason for accepting a finding, or "".
+func (r row) TicketURL() string { return webAddress.FindString(r.Accepted) }
+
+// Entries returns the entries of --pass-despite that settle the row, by what they say. Their values are placeholders.
+func (r row) Entries() [][2]string {
+	signatures := []string{yamlWord(r.Signature)}
+	for _, f := range r.Members {
+		signatures = append(signatures, yamlWord(f.Signature))
+	}
+	entry := func(field string) string {
+		list := strings.Join(signatures, ", ")
+		return fmt.Sprintf("  - {target: %s, signatures: [%s], %s}", yamlWord(r.Target), list, field)
+	}
+	return [][2]string{
+		{"It has a ticket, and should not fail the job:", entry(`ticket: "NAME OR URL"`)},
+		{"It is fixed, by a commit or in a version such as v1.2.3:", entry("fixed: COMMIT")},
+		{"It no longer matters:", entry(`obsolete: "REASON"`)},
+	}
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z][\w./+-]*$`)
+
+func yamlWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return strconv.Quote(text)
+}
+
+// Retest returns the arguments with which 'sunder repeat' tests a version that has not shown the finding, or "".
+func (r row) Retest() string {
+	for server := range strings.FieldsSeq(r.CleanOn) {
+		if strings.Contains(server, "@v") && !slices.Contains(strings.Fields(r.SeenOn), server) {
+			return "--target " + server
+		}
+	}
+	return ""
 }
 
 // A trouble is the outcomes that did not pass for one reason.

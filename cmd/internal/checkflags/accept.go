@@ -1,8 +1,10 @@
 package checkflags
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,13 +12,16 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
+	"github.com/sunder-dev/sunder/reports"
 )
 
-// acceptFile is the file of --accept. See docs/etcd-consul/nightly.md#known-bugs.
+// acceptFile is the file of --accept and --pass-despite. See docs/etcd-consul/nightly.md#known-bugs.
 type acceptFile struct {
-	// Findings lists the findings to tolerate.
+	// Findings lists the findings to tolerate, and those that are settled.
 	Findings []acceptedFinding `yaml:"findings"`
 }
 
@@ -29,16 +34,23 @@ type acceptedFinding struct {
 	Signature string `yaml:"signature"`
 	// Signatures lists them, for a bug that has several.
 	Signatures []string `yaml:"signatures"`
-	// Reason says why the finding is acceptable, and is shown with it. It is required.
+	// Reason says why the finding is acceptable, and is shown with it. It is required, unless the entry has ticket,
+	// fixed or obsolete.
 	Reason string `yaml:"reason"`
+	// Ticket is the name or the URL of the bug's ticket. With --pass-despite, the entry then also covers further
+	// anomalies that the same checker finds in a run with one of its signatures, unless they are another known finding.
+	Ticket string `yaml:"ticket"`
+	// Obsolete says why the finding no longer matters. Such an entry tolerates nothing.
+	Obsolete string `yaml:"obsolete"`
 	// Target limits the entry to one target, such as "etcd". That of a target file has the name in the file.
 	Target string `yaml:"target"`
 	// Library is the path of the Go module that has the bug. The versions are then those of that module.
 	Library string `yaml:"library"`
 	// Since is the first release that has the bug, such as "v3.6.0".
 	Since string `yaml:"since"`
-	// Fixed lists the first fixed release of each series that got a fix. Later series do not have the bug.
-	Fixed []string `yaml:"fixed"`
+	// Fixed is the commit that has fixed the bug; the entry then tolerates nothing. Or it has the first fixed release of
+	// each series that got a fix; the entry then tolerates the bug only in earlier releases.
+	Fixed oneOrMore `yaml:"fixed"`
 	// LastSeen is the newest release that has shown the bug. Runs of later ones accept it too, and say so.
 	LastSeen string `yaml:"last_seen"`
 	// When names the precondition that a finding must meet. See docs/reference/excuses.md#preconditions-of-known-bugs.
@@ -51,9 +63,47 @@ type acceptedFinding struct {
 	AtMostEpisodes *string `yaml:"at_most_episodes"`
 }
 
+// oneOrMore is a value or a list of values.
+type oneOrMore []string
+
+// UnmarshalYAML is called by [yamlfile.Document.Decode].
+func (m *oneOrMore) UnmarshalYAML(decode func(any) error) error {
+	var one string
+	if decode(&one) == nil {
+		*m = oneOrMore{one}
+		return nil
+	}
+	return decode((*[]string)(m))
+}
+
+var commit = regexp.MustCompile(`^[0-9a-fA-F]{6,64}$`)
+
+func (e acceptedFinding) ticket() (t tracking.Ticket, err error) {
+	switch {
+	case e.Obsolete != "" && len(e.Fixed) > 0:
+		return t, errors.New("a finding is either fixed or obsolete")
+	case e.Obsolete != "":
+		t.Settles = reports.StateObsolete
+		t.Claim = "obsolete: " + oneLine(e.Obsolete)
+	case len(e.Fixed) > 0:
+		t.Settles = reports.StateFixed
+		t.Claim = "fixed in " + prose.List(e.Fixed)
+	}
+	if !slices.ContainsFunc(e.Fixed, func(fix string) bool { return !commit.MatchString(fix) }) {
+		e.Fixed = nil
+	}
+
+	t.Whole = e.Ticket != "" || t.Settles != ""
+	e.Reason = cmp.Or(oneLine(e.Ticket+" "+e.Reason), t.Claim)
+	t.KnownBug, err = e.knownBug()
+	return t, err
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
 func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 	b := history.KnownBug{
-		ID: e.ID, About: strings.Join(strings.Fields(e.Reason), " "), Signatures: e.Signatures, Target: e.Target,
+		ID: e.ID, About: e.Reason, Signatures: e.Signatures, Target: e.Target,
 		Library: e.Library, Since: e.Since, Fixed: e.Fixed, LastSeen: e.LastSeen, When: history.Precondition(e.When),
 		Tolerated: true,
 	}
@@ -72,7 +122,7 @@ func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 	}
 	switch {
 	case b.About == "":
-		return b, fmt.Errorf("give a reason for accepting %q", b.Signatures[0])
+		return b, fmt.Errorf("give a reason for accepting %q, or a ticket", b.Signatures[0])
 	case strings.ContainsAny(e.ID, ", "):
 		return b, fmt.Errorf("an id has no commas or spaces, got %q", e.ID)
 	case strings.Contains(e.Target, "@"):
@@ -101,12 +151,15 @@ func boundOf(field string, text *string) (history.Bound, error) {
 }
 
 func (e acceptedFinding) checkVersions() error {
-	for _, version := range append([]string{e.Since, e.LastSeen}, e.Fixed...) {
+	for _, version := range []string{e.Since, e.LastSeen} {
 		if semver.Canonical(version) != version {
 			return fmt.Errorf("name a release as in v3.6.0, got %q", version)
 		}
 	}
 	for _, fixed := range e.Fixed {
+		if fixed == "" || semver.Canonical(fixed) != fixed {
+			return fmt.Errorf("fixed takes the hash of a commit, or names a release as in v3.6.0, got %q", fixed)
+		}
 		if semver.Compare(fixed, e.Since) <= 0 {
 			return fmt.Errorf("fixed must have releases after since, got %q", fixed)
 		}
@@ -116,33 +169,21 @@ func (e acceptedFinding) checkVersions() error {
 
 // Accept is a file of accepted findings; it implements [pflag.Value].
 type Accept struct {
-	path     string
+	path    string
+	tickets []tracking.Ticket
+	// findings has those that a run tolerates.
 	findings []history.KnownBug
 }
 
 func (a *Accept) String() string { return a.path }
 func (a *Accept) Type() string   { return "file" }
 
-// Reasons returns the reasons by signature. It leaves out the entries that apply only to some runs.
-func (a *Accept) Reasons() map[string]string {
-	reasons := map[string]string{}
-	for _, b := range a.findings {
-		if isConditional(b) {
-			continue
-		}
-		for _, signature := range b.Signatures {
-			reasons[signature] = b.About
-		}
-	}
-	return reasons
+// Tickets returns the entries that a job can apply: those whose only conditions are a target and its versions.
+func (a *Accept) Tickets() []tracking.Ticket {
+	return slices.DeleteFunc(slices.Clone(a.tickets), tolerableOnlyInARun)
 }
 
-// Limited returns the entries whose only conditions are a target and its versions.
-func (a *Accept) Limited() []history.KnownBug {
-	return slices.DeleteFunc(slices.Clone(a.findings), func(b history.KnownBug) bool {
-		return !isConditional(b) || needsHistory(b)
-	})
-}
+func tolerableOnlyInARun(t tracking.Ticket) bool { return t.Tolerates() && needsHistory(t.KnownBug) }
 
 // needsHistory reports whether the name and the version of a server cannot decide the conditions of a finding.
 func needsHistory(b history.KnownBug) bool {
@@ -165,12 +206,28 @@ func (a *Accept) Set(path string) error {
 		return err
 	}
 	for i, e := range file.Findings {
-		b, err := e.knownBug()
+		t, err := e.ticket()
 		if err != nil {
 			line, _ := doc.Locate(fmt.Sprintf("findings[%d]", i))
 			return fmt.Errorf("%s:%d: %w", path, line, err)
 		}
-		a.findings = append(a.findings, b)
+		a.tickets = append(a.tickets, t)
+	}
+
+	for _, t := range a.tickets {
+		t.Signatures = slices.DeleteFunc(slices.Clone(t.Signatures), func(signature string) bool {
+			return a.declaresGone(t.Target, signature)
+		})
+		if len(t.Signatures) > 0 {
+			a.findings = append(a.findings, t.KnownBug)
+		}
 	}
 	return nil
+}
+
+// declaresGone reports whether an entry says that a target no longer has a finding. That outweighs its old ticket.
+func (a *Accept) declaresGone(target, signature string) bool {
+	return slices.ContainsFunc(a.tickets, func(t tracking.Ticket) bool {
+		return !t.Tolerates() && (t.Target == "" || t.Target == target) && t.Causes(signature)
+	})
 }

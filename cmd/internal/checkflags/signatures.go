@@ -19,7 +19,11 @@ import (
 // and one file may serve programs with different checkers.
 func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 	var mistakes []string
-	for _, accepted := range a.findings {
+	for _, accepted := range a.tickets {
+		if accepted.Settles == "" && strings.HasPrefix(strings.ToLower(accepted.About), "fixed") {
+			mistakes = append(mistakes, fmt.Sprintf("%.200q is accepted, so its return would pass; if it is fixed, "+
+				"write 'fixed: COMMIT' in place of the reason", accepted.Signatures[0]))
+		}
 		for _, signature := range accepted.Signatures {
 			if _, err := all.CheckSignature(signature); err != nil {
 				mistakes = append(mistakes, err.Error())
@@ -29,11 +33,11 @@ func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 	console.Warn(w, a.path, mistakes)
 }
 
-// WarnOfConditions names the entries that neither [Accept.Reasons] nor [Accept.Limited] returns.
+// WarnOfConditions names the entries that [Accept.Tickets] leaves out.
 func (a *Accept) WarnOfConditions(w io.Writer) {
 	var warnings []string
-	for _, b := range a.findings {
-		if needsHistory(b) {
+	for _, b := range a.tickets {
+		if tolerableOnlyInARun(b) {
 			warnings = append(warnings, fmt.Sprintf("%.200q has library, when or a bound, which only --accept applies; "+
 				"it still fails the job", b.Signatures[0]))
 		}

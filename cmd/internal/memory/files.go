@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
@@ -36,10 +37,16 @@ func (m *Memory) takeStock() {
 			}
 		}
 	}
-	for i, f := range m.Findings {
-		if dir := evidenceOf(f.Tracked); known[dir] > 0 && !m.has(dir, reports.ResultsFile) {
-			m.Findings[i].RepeatHits = 0 // so that the next hit becomes the example
-			m.warn("the evidence of %s is missing from %s", f.Signature, filepath.Join(m.path, dir))
+
+	lost := func(e tracking.Example) bool {
+		return known[evidenceOf(e)] > 0 && !m.has(evidenceOf(e), reports.ResultsFile)
+	}
+	for _, f := range m.Findings {
+		if i := slices.IndexFunc(f.Examples(), lost); i >= 0 {
+			m.warn("the evidence of %s is missing from %s", f.Signature, filepath.Join(m.path, evidenceOf(f.Examples()[i])))
+		}
+		for i, s := range f.Sources {
+			f.Sources[i].Unusable = s.Unusable || lost(s.Example) // so that the next hit becomes the example
 		}
 	}
 }
@@ -97,6 +104,9 @@ func (m *Memory) store(dir, from string, files []string, more func(to string) er
 	if err == nil {
 		err = more(to)
 	}
+	if err == nil {
+		err = m.repairLinks(dir, files)
+	}
 	if err != nil {
 		return errors.Join(err, m.remove(dir))
 	}
@@ -135,26 +145,30 @@ func (m *Memory) remove(dir string) error {
 }
 
 // storeEvidence copies the runs in dir that have become examples.
-func (m *Memory) storeEvidence(dir string, findings []record.Tracked) (err error) {
-	for _, t := range findings {
-		if t.Dir == "" || m.has(evidenceOf(t), reports.ResultsFile) {
-			continue
-		}
-		run := filepath.Join(dir, t.Dir)
-		files := filesOfRun(run, ".")
-		if files == nil { // a merge has yet to copy it
-			continue
-		}
-		files = slices.Concat(files, history.Files(), []string{history.ScheduleFile, reports.ResultsFile, reports.HTMLFile})
-		slices.Sort(files)
-		err = errors.Join(err, m.store(evidenceOf(t), run, slices.Compact(files), func(to string) error {
-			if !m.has(evidenceOf(t), reports.ResultsFile) { // the run was killed
-				_ = m.sys.Report(context.Background(), to) // the history is evidence even so
+func (m *Memory) storeEvidence(dir string, findings []tracking.Finding) (err error) {
+	for _, f := range findings {
+		for _, e := range f.Examples() {
+			if e.Dir != "" && !m.has(evidenceOf(e), reports.ResultsFile) {
+				err = errors.Join(err, m.storeRun(filepath.Join(dir, e.Dir), evidenceOf(e)))
 			}
-			return nil
-		}))
+		}
 	}
 	return err
+}
+
+func (m *Memory) storeRun(run, dir string) error {
+	files := filesOfRun(run, ".")
+	if files == nil { // a merge has yet to copy it
+		return nil
+	}
+	files = slices.Concat(files, history.Files(), []string{history.ScheduleFile, reports.ResultsFile, reports.HTMLFile})
+	slices.Sort(files)
+	return m.store(dir, run, slices.Compact(files), func(to string) error {
+		if !m.has(dir, reports.ResultsFile) { // the run was killed
+			_ = m.sys.Report(context.Background(), to) // the history is evidence even so
+		}
+		return nil
+	})
 }
 
 // storeNight copies the outputs and the reports of a night. Histories and logs stay in its own directory.
@@ -166,7 +180,11 @@ func (m *Memory) storeNight(n night, dir string, r record.Result) error {
 		}
 	}
 	slices.Sort(files)
-	r.Suite.Findings = record.Listing(r.Tracked, filepath.Join("..", "..", findingsDir))
+	r.Tracked = slices.Clone(r.Tracked)
+	for i, f := range r.Tracked {
+		r.Tracked[i] = f.Stored(m.commandOf)
+	}
+	r.List(filepath.Join("..", "..", findingsDir))
 	return m.store(n.dir(), dir, slices.Compact(files), func(to string) error {
 		if err := index.WriteSuite(to, r.Suite); err != nil {
 			return err
@@ -185,13 +203,15 @@ func (m *Memory) size() int64 {
 	return size
 }
 
-// prune removes the oldest nights and runs until the memory is within its limit. The evidence of findings that are not
-// closed stays in any case.
+// prune removes the oldest nights and runs until the memory is within its limit. The evidence of active findings
+// stays in any case.
 func (m *Memory) prune() (err error) {
 	spare := maps.Clone(m.Sizes)
 	for _, f := range m.Findings {
-		if f.State != reports.StateClosed {
-			delete(spare, evidenceOf(f.Tracked))
+		for _, e := range f.Examples() {
+			if f.Active() {
+				delete(spare, evidenceOf(e))
+			}
 		}
 	}
 	byAge := func(a, b string) int { return strings.Compare(filepath.Base(a), filepath.Base(b)) }

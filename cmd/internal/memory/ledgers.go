@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
-	"github.com/sunder-dev/sunder/cmd/internal/record"
 )
 
 func (m *Memory) ledgerPath(target string) string {
@@ -38,13 +37,4 @@ func (m *Memory) storeLedger(dir string) error {
 		return err
 	}
 	return m.sys.Replace(m.ledgerPath(own.Target), l.Encode)
-}
-
-// LedgerInput returns the path of the ledger that the example of a finding had, or "" if there is none.
-func (m *Memory) LedgerInput(t record.Tracked) string {
-	path := filepath.Join(m.path, evidenceOf(t), ledger.InputFile)
-	if _, err := ledger.Read(path); err != nil {
-		return ""
-	}
-	return path
 }

@@ -1,11 +1,12 @@
 // Package memory is the directory that outlives a night. It has the findings of all nights with their evidence, the
 // reports of the latest nights, the ledgers of searches, and the page that shows them.
 //
-// Package record decides the state of a finding. This package only stores it, in plain files that survive a CI cache.
+// Package tracking decides the state of a finding. This package only stores it, in plain files that survive a CI cache.
 package memory
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -43,6 +45,9 @@ const (
 	maxClosed      = 300
 )
 
+// retired is the time after which a job that has not run is forgotten. A job may run weekly.
+const retired = 8 * 24 * time.Hour
+
 // state is the content of [File].
 type state struct {
 	Version  int       `json:"version"`
@@ -55,11 +60,11 @@ type state struct {
 }
 
 type finding struct {
-	record.Tracked
+	tracking.Finding
 	// Added is the night that last changed it. Before is what it was until then, or nil if it did not
 	// exist. With them, a night that is added again replaces itself.
-	Added  string          `json:"added"`
-	Before *record.Tracked `json:"before,omitempty"`
+	Added  string            `json:"added"`
+	Before *tracking.Finding `json:"before,omitempty"`
 }
 
 type night struct {
@@ -82,7 +87,7 @@ func (n night) dir() string {
 	return filepath.Join(nightsDir, fmt.Sprintf("%s-%.100s", n.Started.UTC().Format("20060102T150405.000"), name))
 }
 
-func evidenceOf(t record.Tracked) string { return filepath.Join(findingsDir, t.Example.ID) }
+func evidenceOf(e tracking.Example) string { return filepath.Join(findingsDir, e.ID) }
 
 // Options say how a job uses a memory.
 type Options struct {
@@ -182,9 +187,9 @@ func readState(path string) (s state, err error) {
 		return s, errors.New("it lacks the fields of a memory")
 	}
 	for _, f := range s.Findings {
-		for _, t := range []*record.Tracked{&f.Tracked, f.Before} {
-			if t != nil && (t.Example.ID == "" || unsafe.MatchString(t.Example.ID)) {
-				return s, fmt.Errorf("%q is not the name of a run", t.Example.ID)
+		for _, e := range append(f.Examples(), cmp.Or(f.Before, &f.Finding).Examples()...) {
+			if e.ID == "" || unsafe.MatchString(e.ID) {
+				return s, fmt.Errorf("%q is not the name of a run", e.ID)
 			}
 		}
 	}
@@ -222,8 +227,7 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 	}
 	told := r.Background
 	r.Background = m.Recall(dir, r.Result().Night)
-	r.Background.Accepted = told.Accepted
-	r.Background.Limited = told.Limited
+	r.Background.Tickets = told.Tickets
 	return m.Keep(dir, r.Result(), true)
 }
 
@@ -231,10 +235,16 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 func (m *Memory) Recall(dir, night string) record.Background {
 	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
 	for _, f := range m.before(night) {
-		if !m.isActive(f.Example.Job) {
-			f.Example.Job = ""
+		f.Sources = slices.Clone(f.Sources)
+		b.Findings = append(b.Findings, f.Finding)
+	}
+	b.Findings = tracking.Migrated(b.Findings)
+	for _, f := range b.Findings {
+		for i, s := range f.Sources {
+			if !m.isActive(s.Job) {
+				f.Sources[i].Job = ""
+			}
 		}
-		b.Findings = append(b.Findings, f.Tracked)
 	}
 	return b
 }
@@ -256,7 +266,7 @@ func (m *Memory) before(night string) (all []finding) {
 		case f.Added != night:
 			all = append(all, f)
 		case f.Before != nil:
-			all = append(all, finding{Tracked: *f.Before})
+			all = append(all, finding{Finding: *f.Before})
 		}
 	}
 	return all
@@ -274,17 +284,14 @@ func relative(from, to string) string {
 }
 
 // Keep implements [record.Memory].
-func (m *Memory) Keep(dir string, r record.Result, complete bool) (err error) {
-	if m.ReadOnly {
-		return nil
-	}
-	if m.unusable != nil {
-		return fmt.Errorf("the night was not added to %s: %w", m.path, m.unusable)
+func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
+	if !m.writable() {
+		return m.refusal()
 	}
 
 	named := r.Suite
 	named.Name = r.Series
-	n := nightOf(named)
+	n := nightOf(named, r.Tally)
 	if !complete {
 		n.Pending = relative(m.path, dir)
 	}
@@ -292,12 +299,37 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) (err error) {
 	m.addFindings(r)
 
 	// The state comes first, because the copies may fill the disk.
-	err = errors.Join(m.save(File), m.storeEvidence(dir, r.Tracked), m.storeLedger(dir))
+	err := errors.Join(m.save(File), m.storeEvidence(dir, r.Tracked), m.storeLedger(dir))
 	if complete {
 		err = errors.Join(err, m.storeNight(n, dir, r))
 	}
-	err = errors.Join(err, m.prune(), m.save(File), m.save(backupFile))
+	return errors.Join(err, m.prune(), m.publish())
+}
 
+// KeepFailure adds a night that could not start; see [record.NotStarted]. If its job is not known, the name may be the
+// mistake, so any later night replaces it.
+func (m *Memory) KeepFailure(s reports.Suite) error {
+	if !m.writable() {
+		return m.refusal()
+	}
+	if _, known := m.Latest[s.Name]; !known {
+		s.Name = ""
+	}
+	m.addNight(nightOf(s, record.Tally{}), s)
+	return m.publish()
+}
+
+// refusal returns the error of a night that is not added. It is nil for a shard.
+func (m *Memory) refusal() error {
+	if m.ReadOnly {
+		return nil
+	}
+	return fmt.Errorf("the night was not added to %s: %w", m.path, m.unusable)
+}
+
+// publish writes the state and the page. A page that cannot be replaced is removed, because it may be green.
+func (m *Memory) publish() error {
+	err := errors.Join(m.save(File), m.save(backupFile))
 	page := filepath.Join(m.path, reports.IndexFile)
 	if pageErr := m.sys.Replace(page, m.writePage); pageErr != nil {
 		return errors.Join(err, pageErr, m.sys.Remove(page))
@@ -312,22 +344,28 @@ func (m *Memory) save(name string) error {
 	})
 }
 
-func nightOf(s reports.Suite) night {
-	n := night{
-		Name: s.Name, Started: s.Started, Status: s.Worst(), Counts: map[reports.Status]int{},
-		Cases: map[string]reports.Status{},
+// nightOf counts the runs of a result. Those of a search are in its tally, because its outcomes are findings.
+func nightOf(s reports.Suite, searched record.Tally) night {
+	n := night{Name: s.Name, Started: s.Started, Status: s.Worst(), Cases: map[string]reports.Status{}}
+	n.Counts = map[reports.Status]int{
+		reports.Passed: searched.Valid, reports.Failed: searched.Invalid,
+		reports.Unknown: searched.Unknown, reports.Broken: searched.Errors,
 	}
 	for _, status := range slices.Backward(reports.Statuses()) {
 		for _, o := range s.Outcomes {
 			if o.Status != status {
 				continue
 			}
-			n.Counts[status]++
-			if !o.Part && o.Class != record.FindingsClass && o.Class != string(status) && o.Class != record.RunsClass {
+			isCase := !o.Part && o.Class != record.FindingsClass && o.Class != string(status) && o.Class != record.RunsClass
+			if isCase {
 				n.Cases[o.Class] = status
+			}
+			if isCase || o.Part || searched.Runs() == 0 {
+				n.Counts[status]++
 			}
 		}
 	}
+	maps.DeleteFunc(n.Counts, func(_ reports.Status, count int) bool { return count == 0 })
 	return n
 }
 
@@ -355,19 +393,13 @@ func (m *Memory) addNight(n night, s reports.Suite) {
 		})
 		m.Latest[s.Name] = s
 	}
-	const retired = 8 * 24 * time.Hour // a job may run weekly
 	maps.DeleteFunc(m.Latest, func(_ string, last reports.Suite) bool { return n.Started.Sub(last.Started) > retired })
 }
 
 func (m *Memory) addFindings(r record.Result) {
 	m.Findings = m.before(r.Night)
 	for _, t := range r.Tracked {
-		f := finding{Tracked: t, Added: r.Night}
-		f.Dir = ""
-		if t.Dir != "" {
-			f.Command = record.Relocate(t.Command, m.path, map[string]string{t.Dir: evidenceOf(t)})
-		}
-
+		f := finding{Finding: t.Stored(m.commandOf), Added: r.Night}
 		same := func(old finding) bool { return old.Key() == t.Key() }
 		replaced := func(old finding) bool { return old.Target == t.Target && slices.Contains(t.Replaces, old.Signature) }
 		i := slices.IndexFunc(m.Findings, same)
@@ -375,7 +407,7 @@ func (m *Memory) addFindings(r record.Result) {
 			i = slices.IndexFunc(m.Findings, replaced)
 		}
 		if i >= 0 {
-			f.Before = new(m.Findings[i].Tracked)
+			f.Before = new(m.Findings[i].Finding)
 			m.Findings[i] = f
 		} else {
 			m.Findings = append(m.Findings, f)
@@ -386,10 +418,24 @@ func (m *Memory) addFindings(r record.Result) {
 	slices.SortStableFunc(m.Findings, func(a, b finding) int { return b.Night.Compare(a.Night) })
 	closed := 0
 	m.Findings = slices.DeleteFunc(m.Findings, func(f finding) bool {
-		if f.State != reports.StateClosed {
+		if f.Active() {
 			return false
 		}
 		closed++
 		return closed > maxClosed
 	})
+}
+
+// commandOf returns the command of one of tonight's runs, with the paths that its files have in the memory.
+func (m *Memory) commandOf(e tracking.Example) string {
+	return record.Relocate(e.Command, m.absolute(), map[string]string{e.Dir: evidenceOf(e)})
+}
+
+// absolute returns the path of the memory for a command, which may be run in any directory.
+func (m *Memory) absolute() string {
+	path, err := filepath.Abs(m.path)
+	if err != nil {
+		return m.path
+	}
+	return path
 }

@@ -1,11 +1,11 @@
 package memory
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,7 +17,9 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -34,8 +36,7 @@ type nightly struct {
 	*testing.T
 	Options
 	path, out, series, class string
-	accepted                 record.Accepted
-	limited                  []history.KnownBug
+	tickets                  []tracking.Ticket
 	// repeat is what each repeat does; nil means that there are none. killed ends the night in its last run.
 	repeat *recordtest.Run
 	killed bool
@@ -44,8 +45,11 @@ type nightly struct {
 	// shrinker makes reproducers, if it has a budget. tries has the arguments of the last night's tries and repeats.
 	shrinker reproducer.Shrinker
 	tries    [][]string
-	// budget is the time for both. The default is an hour.
-	budget time.Duration
+	// planErr keeps any finding from being repeated. classes replaces class, for each run.
+	planErr error
+	classes []string
+	// repeatOf, if set, replaces repeat, by the class of a source.
+	repeatOf map[string]recordtest.Run
 }
 
 func newNightly(t *testing.T) *nightly {
@@ -60,11 +64,15 @@ func (n *nightly) night(runs ...recordtest.Run) record.Result {
 func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	n.tries = nil
 	sys := &recordtest.System{}
+	var repeated string
 	sys.Next = func(args []string) recordtest.Run {
 		if args != nil {
 			n.tries = append(n.tries, args)
 			if len(n.tries) <= len(n.firstRepeats) {
 				return n.firstRepeats[len(n.tries)-1]
+			}
+			if run, ok := n.repeatOf[repeated]; ok {
+				return run
 			}
 			return *n.repeat
 		}
@@ -78,6 +86,9 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	plan := record.Plan{Kind: record.Suite, Name: "night", Series: n.series, Started: time.Now(), Tested: record.Identity{"target": "v1"}}
 	for i := range runs {
 		plan.Cases = append(plan.Cases, reports.Outcome{Name: fmt.Sprint("seed ", i), Class: n.class, Expect: "valid"})
+		if n.classes != nil {
+			plan.Cases[i].Class = n.classes[i]
+		}
 	}
 
 	m := Open(n.Context(), sys, n.path, n.Options)
@@ -85,15 +96,22 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	d, err := record.Open(n.Context(), sys, n.out)
 	require.NoError(n, err)
 	defer d.Close()
-	d.Nights = record.Nights{Memory: m, Accepted: n.accepted, Limited: n.limited}
+	d.Nights = record.Nights{Memory: m, Tickets: n.tickets}
 	runner := record.Runner{Jobs: 1, Args: func(int) []string { return nil }, AtMost: func(int) time.Duration { return time.Hour }}
 	err = runner.Run(n.Context(), d, plan)
 	if err == nil && n.repeat != nil {
-		repeater := record.Repeater{Budget: cmp.Or(n.budget, time.Hour), Shrinker: n.shrinker}
-		repeater.Plan = func(t record.Tracked, dir string) (record.RepeatRun, error) {
+		repeater := repeats.Repeater{Budget: time.Hour, Shrinker: n.shrinker}
+		repeater.Plan = func(target string, s tracking.Source, dir string) (repeats.Run, error) {
+			if n.planErr != nil {
+				return repeats.Run{}, n.planErr
+			}
 			require.NotEqual(n, reports.Passed, d.Result().Worst(), "a repeat may still fail")
-			run, err := recordtest.Plan(t, dir)
+			run, err := recordtest.Plan(target, s, dir)
+			repeated = s.Class
 			run.Case = len(runs) - 1
+			if i := slices.Index(n.classes, s.Class); i >= 0 {
+				run.Case = i
+			}
 			return run, err
 		}
 		err = repeater.Run(n.Context(), d)
@@ -106,6 +124,14 @@ func (n *nightly) page() string {
 	require.NoError(n, err)
 	_, body, _ := strings.Cut(string(text), "<body>")
 	return body
+}
+
+// accepting returns entries as release e9c5298d had them.
+func accepting(signatures ...string) (all []tracking.Ticket) {
+	for _, signature := range signatures {
+		all = append(all, tracking.Ticket{KnownBug: history.KnownBug{About: "ticket 7", Signatures: []string{signature}}})
+	}
+	return all
 }
 
 func morning(r record.Result) string {
@@ -128,12 +154,12 @@ func TestTheLifeOfAFinding(t *testing.T) {
 		n.repeat = &inconclusive
 		result := n.night(valid)
 		require.Zero(t, result.Findings[0].CleanRepeats)
-		require.Contains(t, result.Warnings[0], "log/a was not tested again")
+		require.Contains(t, n.page(), "0 of 38 clean repeats; blocked, because")
 	}
 
 	n.repeat = &valid // the one hit lies among the first 2 of 40 runs with a probability of 5 %
 	require.Equal(t, "passed; no longer reproduced log/a 1/45", morning(n.night(valid)))
-	require.Contains(t, n.page(), "Clean repeats: 38. Needed to close it: 38, because it showed in 1 of 2")
+	require.Contains(t, n.page(), "Closed after 38 clean repeats")
 	require.Contains(t, n.page(), `<header class="valid"`)
 	require.Equal(t, "passed", morning(n.night(valid)))
 
@@ -143,8 +169,8 @@ func TestTheLifeOfAFinding(t *testing.T) {
 }
 
 // requireReproducer requires that the memory has a finding's reproducer and report, and that its page names them.
-func (n *nightly) requireReproducer(t record.Tracked) {
-	dir := filepath.Join(n.path, evidenceOf(t))
+func (n *nightly) requireReproducer(t tracking.Finding) {
+	dir := filepath.Join(n.path, evidenceOf(t.Sources[0].Example))
 	r, err := reproducer.Read(filepath.Join(dir, reproducer.File))
 	require.NoError(n, err)
 	require.Equal(n, reproducer.Rate{Hits: 5, Tries: 5}, r.Rate)
@@ -170,7 +196,7 @@ func TestAReproducerClosesItsFinding(t *testing.T) {
 	for range 2 {
 		result := n.night(valid)
 		require.Zero(t, result.Findings[0].CleanRepeats)
-		require.Contains(t, result.Warnings[0], "log/a was not tested again")
+		require.Contains(t, result.Findings[0].Blocked, "its repeats are inconclusive")
 	}
 
 	n.repeat = &valid
@@ -189,7 +215,7 @@ func TestAnotherAnomalyOfTheSameCheckerIsNoCleanRepeat(t *testing.T) {
 	require.Equal(t, reports.Failed, result.Worst())
 	require.Equal(t, "log/a", result.Tracked[0].Signature)
 	require.Zero(t, result.Tracked[0].CleanRepeats)
-	require.Contains(t, result.Warnings[0], "the same checker found another violation")
+	require.Equal(t, "log/a", result.Findings[1].With, "the reproducer's rate counts it as a hit")
 }
 
 func TestAnotherAnomalyOfTheSameCheckerUndoesCleanRepeats(t *testing.T) {
@@ -215,7 +241,7 @@ func TestAFindingThatDoesNotReproduceIsShrunkOnce(t *testing.T) {
 	n := newNightly(t)
 	n.shrinker = recordtest.Shrinker()
 	n.repeat = &slow
-	example := n.night(bugA).Tracked[0].Example
+	example := n.night(bugA).Tracked[0].Sources[0].Example
 	require.True(t, example.Shrunk)
 	require.False(t, example.Measured)
 
@@ -223,17 +249,16 @@ func TestAFindingThatDoesNotReproduceIsShrunkOnce(t *testing.T) {
 	require.Len(t, n.tries, reproducer.MostInconclusive)
 }
 
-func TestShrinkingLeavesTimeForOtherReproducers(t *testing.T) {
+func TestReproducersRunBeforeAnotherFindingIsShrunk(t *testing.T) {
 	n := newNightly(t)
 	n.shrinker = recordtest.Shrinker()
 	n.repeat = &bugA
 	n.night(bugA)
 
-	n.budget = 119 * time.Second // half of it is too little to shrink
 	n.repeat = &valid
 	result := n.night(recordtest.Run{Signatures: []string{"log/panic/f"}})
 	require.Equal(t, reports.StateClosed, result.Tracked[0].State)
-	require.True(t, result.Tracked[1].Example.Shrunk, "it gets the rest of the time")
+	require.True(t, result.Tracked[1].Sources[0].Example.Shrunk, "it gets the rest of the time")
 	require.Contains(t, n.tries[1], "--nodes=3", "the reproducer runs before the other finding is shrunk")
 }
 
@@ -300,15 +325,16 @@ func TestOnlyWhatShowedAFindingCanCloseIt(t *testing.T) {
 
 	n.repeat = &valid
 	n.series = "another deployment"
-	require.Equal(t, "passed", morning(n.night(valid)))
+	require.Equal(t, "passed", morning(n.night(recordtest.Run{Variant: "tls=true"})))
 	require.Contains(t, n.page(), `<header class="invalid"`)
 
 	n.repeat = nil
 	n.series = ""
 	n.class = "another version"
 	found := n.night(bugA, valid).Tracked[0]
-	require.Equal(t, n.class, found.Example.Class)
-	require.Equal(t, []int{1, 2}, []int{found.RateHits, found.RateRuns})
+	added := found.Sources[1]
+	require.Equal(t, n.class, added.Example.Class)
+	require.Equal(t, []int{1, 2}, []int{added.RateHits, added.RateRuns})
 }
 
 func TestAKilledNightThatIsGoneIsNamedOnce(t *testing.T) {
@@ -321,14 +347,6 @@ func TestAKilledNightThatIsGoneIsNamedOnce(t *testing.T) {
 	require.Empty(t, n.night(valid).Warnings)
 }
 
-func TestSignaturesOfTheSameRunsShareARow(t *testing.T) {
-	n := newNightly(t)
-	require.Equal(t, "log/a", n.night(bugAB, bugA).Findings[1].With)
-	require.Contains(t, n.page(), "Findings: 1 new")
-	n.night(recordtest.Run{Signatures: []string{"log/b"}})
-	require.Contains(t, n.page(), "Findings: 2 ongoing")
-}
-
 func TestTheNextNightCompletesAKilledOne(t *testing.T) {
 	n := newNightly(t)
 	n.night(valid)
@@ -338,8 +356,10 @@ func TestTheNextNightCompletesAKilledOne(t *testing.T) {
 
 	n.killed = false
 	result := n.night(valid)
-	require.Equal(t, "passed; new log/a 1/3", morning(result))
+	require.Equal(t, "failed; new log/a 1/3", morning(result), "no night has failed for it yet")
 	require.FileExists(t, filepath.Join(n.out, result.Findings[0].Dir, reports.ResultsFile))
+	require.Equal(t, "failed; new log/a 1/3", morning(n.resume(valid)))
+	require.Equal(t, "passed; ongoing log/a 1/4", morning(n.night(valid)))
 }
 
 func TestPassDespite(t *testing.T) {
@@ -351,7 +371,7 @@ func TestPassDespite(t *testing.T) {
 		"failed; new log/c 1/1; accepted log/a 1/1": {Signatures: bugA.Signatures, Behind: []string{"log/c"}},
 	} {
 		n := newNightly(t)
-		n.accepted = record.Accepted{"log/a": "ticket 7"}
+		n.tickets = accepting("log/a")
 		require.Equal(t, want, morning(n.night(run)))
 		require.Contains(t, n.page(), "ticket 7")
 		require.Equal(t, run.Reason == checking.StoppedAtFinding, strings.Contains(n.page(), "log stopped early"), want)
@@ -399,7 +419,7 @@ func TestAShardOnlyReads(t *testing.T) {
 func TestTheLimitSparesEvidenceAndForeignFiles(t *testing.T) {
 	n := newNightly(t)
 	n.Limit = 200 << 10
-	first := filepath.Join(n.path, nightOf(n.night(bugA).Suite).dir())
+	first := filepath.Join(n.path, nightOf(n.night(bugA).Suite, record.Tally{}).dir())
 	foreign := []string{filepath.Join(first, "notes"), filepath.Join(n.path, nightsDir, "1-mine", "notes")}
 	for _, path := range foreign {
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
@@ -411,7 +431,7 @@ func TestTheLimitSparesEvidenceAndForeignFiles(t *testing.T) {
 		last = n.night(valid)
 	}
 	require.NoFileExists(t, filepath.Join(first, reports.SuiteFile))
-	require.FileExists(t, filepath.Join(n.path, nightOf(last.Suite).dir(), reports.SuiteFile))
+	require.FileExists(t, filepath.Join(n.path, nightOf(last.Suite, record.Tally{}).dir(), reports.SuiteFile))
 	require.FileExists(t, filepath.Join(n.out, last.Findings[0].Dir, "history.jsonl"))
 	for _, path := range foreign {
 		require.FileExists(t, path)
@@ -448,7 +468,7 @@ func BenchmarkAddANight(b *testing.B) {
 		for i := range runs {
 			name := fmt.Sprint("etcd@v3.7.5/docker/kv,register/partition,kill ", i)
 			j.Cases = append(j.Cases, reports.Outcome{Name: name, Class: name})
-			end := &record.End{Status: reports.Passed, Server: "etcd@v3.7.5"}
+			end := &record.End{Outcome: reports.Outcome{Status: reports.Passed, Server: "etcd@v3.7.5"}}
 			if i == 0 {
 				end.Status = reports.Failed
 				end.Violations = []record.Violation{{Signature: fmt.Sprint("log/", nights/7), Why: strings.Repeat("word ", 50)}}
@@ -485,7 +505,7 @@ func TestARepeatNeedsTheFaultsOfItsExample(t *testing.T) {
 	n.repeat = &recordtest.Run{Faults: []string{"kill"}}
 	result := n.night(valid)
 	require.Zero(t, result.Findings[0].CleanRepeats)
-	require.Contains(t, strings.Join(result.Warnings, " "), "no confirmed fault power")
+	require.Contains(t, result.Findings[0].Blocked, "no confirmed fault power")
 
 	n.repeat = &recordtest.Run{Faults: []string{"kill", "pause", "power"}}
 	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
@@ -522,12 +542,12 @@ func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
 	})
 	t.Run("one of its signatures did not pass it", func(t *testing.T) {
 		n := newNightly(t)
-		n.accepted = record.Accepted{"log/a": "ticket 7"}
+		n.tickets = accepting("log/a")
 		require.Equal(t, "failed; new log/here 1/1", morning(n.night(crash("log/here"))))
 	})
 	t.Run("it stays accepted", func(t *testing.T) {
 		n := newNightly(t)
-		n.accepted = record.Accepted{"log/a": "ticket 7", "log/b": "ticket 7"}
+		n.tickets = accepting("log/a", "log/b")
 		result := n.night(crash("log/here"))
 		require.Equal(t, "passed; accepted log/here 1/1", morning(result))
 		require.Contains(t, strings.Join(result.Warnings, " "), "replace it with log/here")
@@ -544,7 +564,7 @@ func TestAFindingIsAcceptedOnlyForItsTargetAndVersions(t *testing.T) {
 			b.About = "ticket 7"
 			b.Signatures = bugA.Signatures
 			n := newNightly(t)
-			n.limited = []history.KnownBug{b}
+			n.tickets = []tracking.Ticket{{KnownBug: b}}
 			require.Equal(t, want, morning(n.night(bugA)))
 		}
 	}

@@ -1,13 +1,18 @@
 package memory
 
 import (
+	"cmp"
 	"embed"
+	"html/template"
 	"io"
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -15,7 +20,10 @@ import (
 //go:embed templates
 var templates embed.FS
 
-var pageTemplate = view.Parse("memory.html.tmpl", templates)
+var (
+	pageTemplate       = view.Parse("memory.html.tmpl", templates)
+	script, scriptHash = view.Script(templates, "templates/memory.js")
+)
 
 // pageStart tells the page of a memory from other files.
 const pageStart = "<!doctype html>\n<html lang=\"en\" class=\"sunder-memory\">"
@@ -29,11 +37,14 @@ const (
 
 // page is the data of the template.
 type page struct {
-	// Findings are open, accepted or recently closed. Omitted counts those beyond the limit.
-	Findings, Closed  []reports.SuiteFinding
-	Omitted           int
+	// Findings are open, accepted or recently closed, and Ended are the others. Omitted counts those beyond the limit.
+	Findings, Ended []reports.SuiteFinding
+	Omitted         int
+	// Jobs has the one with the latest night first.
 	Jobs              []job
 	SizeMiB, LimitMiB float64
+	Script            template.JS
+	ScriptHash        template.HTMLAttr
 }
 
 // A job is a suite or search with its latest nights.
@@ -43,6 +54,10 @@ type job struct {
 	Nights  []nightLink // oldest first
 	Classes []string
 	Omitted int // classes
+	// Overdue is when its next night is missing. It is zero for a job that has run only once, and not last.
+	Overdue time.Time
+	// Superseded says that it has failed only for findings, whose rows have since had nights of their own.
+	Superseded bool
 }
 
 type nightLink struct {
@@ -51,30 +66,38 @@ type nightLink struct {
 }
 
 func (m *Memory) writePage(w io.Writer) error {
-	p := page{SizeMiB: float64(m.size()) / (1 << 20), LimitMiB: float64(m.Limit) / (1 << 20)}
-	var current, closed []record.Tracked
+	p := page{
+		SizeMiB: float64(m.size()) / (1 << 20), LimitMiB: float64(m.Limit) / (1 << 20),
+		Script: script, ScriptHash: scriptHash,
+	}
+	var all, current, ended []tracking.Finding
 	for _, f := range m.Findings {
-		if f.State == reports.StateClosed && m.nightsSince(f) >= recentNights {
-			closed = append(closed, f.Tracked)
+		all = append(all, f.Finding)
+	}
+	for _, f := range tracking.Migrated(all) {
+		justClosed := f.State == reports.StateClosed && m.nightsSince(f.Night) < recentNights
+		if f.Ended() && !justClosed {
+			ended = append(ended, f)
 		} else {
-			current = append(current, f.Tracked)
+			current = append(current, f)
 		}
 	}
 	p.Findings = m.listing(current)
-	p.Closed = m.listing(closed)
+	p.Ended = m.listing(ended)
 	p.Omitted = len(current) - len(p.Findings)
 
 	for _, name := range slices.Sorted(maps.Keys(m.Latest)) {
 		p.Jobs = append(p.Jobs, m.job(m.Latest[name]))
 	}
+	slices.SortStableFunc(p.Jobs, func(a, b job) int { return b.Started.Compare(a.Started) })
 	return pageTemplate.Execute(w, p)
 }
 
 // nightsSince counts the later nights of the job that has had the most.
-func (m *Memory) nightsSince(f finding) (most int) {
+func (m *Memory) nightsSince(t time.Time) (most int) {
 	counts := map[string]int{}
 	for _, n := range m.Nights {
-		if n.Started.After(f.Night) {
+		if n.Started.After(t) {
 			counts[n.Name]++
 			most = max(most, counts[n.Name])
 		}
@@ -82,8 +105,8 @@ func (m *Memory) nightsSince(f finding) (most int) {
 	return most
 }
 
-func (m *Memory) listing(findings []record.Tracked) []reports.SuiteFinding {
-	listed := record.Listing(findings, findingsDir)
+func (m *Memory) listing(findings []tracking.Finding) []reports.SuiteFinding {
+	listed := tracking.Listing(findings, findingsDir)
 	listed = listed[:min(len(listed), maxRows)]
 	for i, f := range listed {
 		if !m.has(f.Dir, reports.HTMLFile) {
@@ -91,6 +114,24 @@ func (m *Memory) listing(findings []record.Tracked) []reports.SuiteFinding {
 		}
 	}
 	return listed
+}
+
+// overdue returns when the next of some nights is missing: half as late again as after the longest of their recent
+// breaks, so that a weekend or a weekly job raises no alarm.
+func overdue(nights []nightLink) time.Time {
+	const recent = 7
+	longest := 24 * time.Hour
+	for i := max(1, len(nights)-recent); i < len(nights); i++ {
+		longest = max(longest, nights[i].Started.Sub(nights[i-1].Started))
+	}
+	return nights[len(nights)-1].Started.Add(min(longest*3/2, retired))
+}
+
+// hasRow reports whether a row stands for an outcome.
+func (m *Memory) hasRow(o reports.Outcome) bool {
+	signature, _, _ := strings.Cut(o.Signatures, " ")
+	key := tracking.TargetOf(o.Server) + " " + signature
+	return o.Status == reports.Failed && slices.ContainsFunc(m.Findings, func(f finding) bool { return f.Key() == key })
 }
 
 func (m *Memory) job(s reports.Suite) job {
@@ -105,11 +146,20 @@ func (m *Memory) job(s reports.Suite) job {
 		if m.Sizes[n.dir()] > 0 {
 			j.Nights[i].Link = filepath.Join(n.dir(), reports.IndexFile)
 		}
+		if len(n.Cases) > 0 {
+			j.Classes = slices.Sorted(maps.Keys(n.Cases))
+		}
 		j.Last = j.Nights[i]
 	}
-	j.Classes = slices.Sorted(maps.Keys(j.Last.Cases))
 	j.Omitted = max(0, len(j.Classes)-maxCases)
 	j.Classes = j.Classes[:len(j.Classes)-j.Omitted]
+
+	later := m.nightsSince(s.Started)
+	if len(j.Nights) > 1 || len(j.Nights) == 1 && later == 0 {
+		j.Overdue = overdue(j.Nights)
+	}
+	withoutRow := func(o reports.Outcome) bool { return !m.hasRow(o) }
+	j.Superseded = later > 1 && j.Last.Status == reports.Failed && !slices.ContainsFunc(s.Outcomes, withoutRow)
 
 	j.Outcomes = slices.Clone(s.Outcomes)
 	for i, o := range j.Outcomes {
@@ -124,41 +174,64 @@ func (m *Memory) job(s reports.Suite) job {
 // Statuses is [reports.Statuses] for the template.
 func (page) Statuses() []reports.Status { return reports.Statuses() }
 
-// Worst returns the worst status of the jobs' latest nights.
-func (p page) Worst() reports.Status {
-	var all reports.Suite
+// Title returns the name of a job. A merge without shards has none, and nor has a first night that could not start.
+func (j job) Title() string { return cmp.Or(j.Name, "the job") }
+
+// NotStarted reports whether its last night could not start.
+func (j job) NotStarted() bool {
+	return len(j.Outcomes) == 1 && j.Outcomes[0].Part && j.Outcomes[0].Class == record.StartClass
+}
+
+// Result says how its last night ended, as in "passed".
+func (j job) Result() string {
+	switch status := j.Last.Status; {
+	case j.NotStarted():
+		return "could not start"
+	case !j.Done && status == reports.Failed:
+		return "failed, and did not finish"
+	case !j.Done:
+		return "did not finish"
+	case status == reports.Broken:
+		return "had an error"
+	case status == reports.Unknown:
+		return "is inconclusive"
+	case status == reports.NotRun:
+		return "left tests out"
+	}
+	return string(j.Last.Status)
+}
+
+// Failure returns the error that kept its last night from running, if any.
+func (j job) Failure() string {
+	const maxFailure = 1000
+	for _, o := range j.Outcomes {
+		if o.Part && o.Status == reports.Broken {
+			return view.Clip(o.Why, maxFailure)
+		}
+	}
+	return ""
+}
+
+// Troubled returns the latest job whose last night proves little, because it has neither passed nor failed, or nil.
+func (p page) Troubled() *job {
 	for _, j := range p.Jobs {
-		all.Outcomes = append(all.Outcomes, reports.Outcome{Status: j.Last.Status})
+		if j.Last.Status != reports.Passed && j.Last.Status != reports.Failed {
+			return &j
+		}
 	}
-	return all.Worst()
-}
-
-// Unfinished reports whether a job is still running, or was killed.
-func (p page) Unfinished() bool {
-	return slices.ContainsFunc(p.Jobs, func(j job) bool { return !j.Done })
-}
-
-// Trouble says why the last night proves little. It is empty if that passed or failed.
-func (p page) Trouble() string {
-	switch worst := p.Worst(); {
-	case worst == reports.Passed || worst == reports.Failed:
-		return ""
-	case p.Unfinished():
-		return "The last night did not finish"
-	case worst == reports.Broken:
-		return "The last night had an error"
-	case worst == reports.Unknown:
-		return "The last night is inconclusive"
-	}
-	return "The last night left tests out"
+	return nil
 }
 
 // Colour returns the class of the header. It is green only if the last nights passed and no finding is open.
 func (p page) Colour() string {
+	failed := func(j job) bool { return j.Last.Status == reports.Failed && !j.Superseded }
+	urgent := func(f reports.SuiteFinding) bool {
+		return f.State == reports.StateNew || f.State == reports.StateReturned
+	}
 	switch {
-	case p.Worst() == reports.Failed:
+	case slices.ContainsFunc(p.Jobs, failed), slices.ContainsFunc(p.Findings, urgent):
 		return "invalid"
-	case p.Worst() != reports.Passed || slices.ContainsFunc(p.Findings, reports.SuiteFinding.Open):
+	case p.Troubled() != nil, len(p.Jobs) == 0, slices.ContainsFunc(p.Findings, reports.SuiteFinding.Open):
 		return "unknown"
 	}
 	return "valid"

@@ -1,48 +1,41 @@
 package record
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Accepted has, by signature, the reasons for the findings despite which a job passes.
-type Accepted map[string]string
-
-// An acceptance is all findings despite which a job passes.
-type acceptance struct {
-	always Accepted
-	// limited are accepted only for their targets and versions.
-	limited []history.KnownBug
+// Background is what a job is told besides its plan.
+type Background struct {
+	tracking.Known
+	// Accepted has the reasons by signature, in place of the tickets, in the records of release e9c5298d.
+	Accepted map[string]string `json:"accepted,omitempty"`
+	// Evidence is the directory of the remembered runs, relative to the record. It is empty if there is no memory.
+	Evidence string   `json:"evidence,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
-func (b Background) acceptance() acceptance { return acceptance{b.Accepted, b.Limited} }
-func (n Nights) acceptance() acceptance     { return acceptance{n.Accepted, n.Limited} }
-
-// reason returns why a violation of a server is accepted, or "". It must be under its signature, or under all of its
-// former ones, because some of those are common to many crashes.
-func (reasons acceptance) reason(server string, v Violation) string {
-	reasonFor := func(signature string) string {
-		for _, b := range reasons.limited {
-			if _, affected := b.For(history.Test{Target: server}); affected && b.Causes(signature) {
-				return b.About
-			}
-		}
-		return reasons.always[signature]
+// migrate replaces Accepted.
+func (b *Background) migrate() {
+	for _, signature := range slices.Sorted(maps.Keys(b.Accepted)) {
+		bug := history.KnownBug{About: b.Accepted[signature], Signatures: []string{signature}}
+		b.Tickets = append(b.Tickets, tracking.Ticket{KnownBug: bug})
 	}
-	counts := func(signature string) bool { return reasonFor(signature) == "" }
-	if counts(v.Signature) && len(v.Formerly) > 0 && !slices.ContainsFunc(v.Formerly, counts) {
-		return reasonFor(v.Formerly[0])
-	}
-	return reasonFor(v.Signature)
+	b.Accepted = nil
 }
+
+// counts reports whether one of the violations of a run fails the job.
+func (b Background) counts(e End, v Violation) bool { return b.Reason(e.Server, v, e.Violations) == "" }
 
 // apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has
 // without them, except that a checker may have stopped at one. The violations remain, so the run stays invalid.
-func (reasons acceptance) apply(e End) End {
-	counts := func(v Violation) bool { return reasons.reason(e.Server, v) == "" }
+func (b Background) apply(e End) End {
+	counts := func(v Violation) bool { return b.counts(e, v) }
 	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {
 		return e
 	}
@@ -63,14 +56,14 @@ func (reasons acceptance) apply(e End) End {
 }
 
 // applyTo returns a job whose attempts of test cases have the ends that count. Those of a search depend on its base.
-func (reasons acceptance) applyTo(j Job) Job {
-	if len(reasons.always)+len(reasons.limited) == 0 {
+func (b Background) applyTo(j Job) Job {
+	if len(b.Tickets) == 0 {
 		return j
 	}
 	j.Attempts = slices.Clone(j.Attempts)
 	for i, a := range j.Attempts {
 		if a.Role == OfCase && a.End != nil {
-			j.Attempts[i].End = new(reasons.apply(*a.End))
+			j.Attempts[i].End = new(b.apply(*a.End))
 		}
 	}
 	return j

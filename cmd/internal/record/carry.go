@@ -1,7 +1,6 @@
 package record
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -56,8 +55,19 @@ func (e End) mustBeReported(role Role) bool {
 	if len(e.Violations) > 0 || e.Exits != "" || e.Reason == Damaged {
 		return true
 	}
-	harmless := []checking.Reason{"", checking.TestedTooLittle, checking.BugMissed}
-	return role != Replay && role != Repeat && e.Status == reports.Unknown && !slices.Contains(harmless, e.Reason)
+	return role != Replay && e.Status == reports.Unknown && !e.harmless(role)
+}
+
+// harmless reports whether the reason for an unknown verdict casts no doubt on the server. A reproducer's dense faults
+// may make a known bug frequent.
+func (e End) harmless(role Role) bool {
+	tooLittle := e.Reason == "" || e.Reason == checking.TestedTooLittle || e.Reason == checking.BugMissed
+	return tooLittle || role == Repeat && e.Reason == checking.TooFrequent
+}
+
+// Troubled reports whether a repeat has hung or crashed, or could not be made.
+func (e End) Troubled() bool {
+	return e.Exits != "" || e.Status == reports.Broken || e.Status == reports.Unknown && !e.harmless(Repeat)
 }
 
 func (e End) brief() string {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
-	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -27,10 +27,8 @@ type Memory interface {
 
 // Nights connects a job to those of other nights. All fields may be nil.
 type Nights struct {
-	Memory   Memory
-	Accepted Accepted
-	// Limited are accepted too, but only for their targets and versions.
-	Limited []history.KnownBug
+	Memory  Memory
+	Tickets []tracking.Ticket
 }
 
 // A Dir is the locked directory of a job. Once the job has started, its methods may be called concurrently.
@@ -121,8 +119,7 @@ func (d *Dir) recall(r Record) (b Background) {
 	if d.Nights.Memory != nil {
 		b = d.Nights.Memory.Recall(d.Path, r.night())
 	}
-	b.Accepted = d.Nights.Accepted
-	b.Limited = d.Nights.Limited
+	b.Tickets = d.Nights.Tickets
 	return b
 }
 
@@ -237,6 +234,9 @@ func (d *Dir) AddProblem(problem reports.Outcome) error { return d.add(entry{Pro
 
 // AddRemark records a remark on a finding.
 func (d *Dir) AddRemark(r Remark) error { return d.add(entry{Remark: &r}) }
+
+// AddObstacle records why a finding was not repeated.
+func (d *Dir) AddObstacle(o tracking.Obstacle) error { return d.add(entry{Obstacle: &o}) }
 
 // addAttempt numbers and records an attempt.
 func (d *Dir) addAttempt(a Attempt) (Attempt, error) {

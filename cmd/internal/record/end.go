@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 // maxWhy limits the description of a violation.
@@ -68,7 +69,7 @@ type process struct {
 // classify decides how an attempt ended. p is nil if the job did not see it end. The results decide, provided that the
 // exit code agrees with them. A violation counts however the run ended.
 func classify(expect reports.Expectation, e evidence, p *process) End {
-	end := End{Status: reports.NotRun}
+	end := End{Outcome: reports.Outcome{Status: reports.NotRun}}
 	if e.results != nil {
 		end = e.results.judge(expect)
 	}
@@ -130,13 +131,17 @@ func (p process) agrees() bool {
 // judge compares results with an expectation.
 func (r Results) judge(expect reports.Expectation) End {
 	s := r.Summary
-	end := End{Server: s.Target, Took: s.Duration, Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
+	end := End{Variant: s.Variant, Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
+	end.Outcome = reports.Outcome{Server: s.Target, Took: s.Duration}
 	end.Status, end.Reason, end.Why = expect.Judge(s, r.Trouble)
 	if end.Status == reports.Unknown {
 		end.Reason = cmp.Or(end.Reason, checking.Undecided)
 		end.Why = strings.TrimSuffix(end.Why, ".") + ". Remedy: " + end.Reason.Remedy()
 	} else {
 		end.Reason = ""
+	}
+	if headline, ok := strings.CutSuffix(end.Why, " "+s.Story.Chain()); ok && s.Story != nil {
+		end.Why = withStory(headline, *s.Story)
 	}
 	for i, v := range end.Violations {
 		end.Violations[i].Expected = end.Status != reports.Failed || allows(expect, s, v.Signature)
@@ -155,6 +160,17 @@ func (r Results) judge(expect reports.Expectation) End {
 	}
 	end.Exits = strings.Join(lines, "\n")
 	return end
+}
+
+// withStory returns a headline and each fact of a story on a line of its own. A single fact would only repeat it.
+func withStory(headline string, s story.Story) string {
+	lines := []string{headline}
+	for _, f := range s.Facts {
+		if len(s.Facts) > 1 {
+			lines = append(lines, f.Text)
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // allows reports whether a run could still meet an expectation after a violation with this signature alone.
@@ -178,7 +194,7 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 		switch gap := s.CouldMiss(signature, example); {
 		case s.Shows(signature):
 		case a.countsAsHit(signature, s.Signatures):
-			e.Blind = relatedViolation
+			e.Blind = "the same checker found another violation"
 		case gap != nil:
 			e.Blind = gap.Why
 		default:
@@ -192,8 +208,6 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 		e.Why = fmt.Sprintf("It does not rule out %s: %s.", prose.List(a.Sought), cmp.Or(e.Blind, "the run tolerated that"))
 	}
 }
-
-const relatedViolation = "the same checker found another violation"
 
 // countsAsHit reports whether the attempt runs a finding's reproducer, whose rate counts one of some signatures.
 func (a Attempt) countsAsHit(finding string, signatures []string) bool {
@@ -213,12 +227,19 @@ func (r Results) outdated(expect reports.Expectation) []string {
 	return warnings
 }
 
-// settingsOf returns the values of [reproducer.LoadFlags] in the run in a directory, as far as they can be read.
-func settingsOf(dir string) map[string]string {
+// settingsOf returns the values of [reproducer.LoadFlags] and the profile of the run in a directory, as far as they can
+// be read.
+func settingsOf(dir string, s reports.Summary) (settings map[string]string, profile string) {
 	text, _ := os.ReadFile(filepath.Join(dir, history.TestFile))
 	test, _ := checking.Decode[history.Test](text)
+	profile = test.Options["profile"]
 	maps.DeleteFunc(test.Options, func(flag, _ string) bool { return !slices.Contains(reproducer.LoadFlags, flag) })
-	return test.Options
+	if s.Faults == 0 && test.Options != nil { // a repeat would test too little if its nemesis again did nothing
+		test.Options["nemesis"] = "none"
+		delete(test.Options, "hold")
+		delete(test.Options, "rest")
+	}
+	return test.Options, profile
 }
 
 // violations returns at least one violation for an invalid run. A checker without signatures stands for its own.
@@ -270,7 +291,7 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 		end.count(a, e.results.Summary)
 	}
 	if dir := filepath.Join(root, a.Dir); end.Status == reports.Failed && len(end.Violations) > 0 {
-		end.Settings = settingsOf(dir)
+		end.Settings, end.Profile = settingsOf(dir, e.results.Summary)
 		if !p.expectation(a).AllowsViolation() {
 			end.excuse(ctx, sys, dir, e.results.Trouble)
 		}
@@ -291,7 +312,8 @@ func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 		accepted := e.Signatures()
 		results, err := sys.Check(context.WithoutCancel(ctx), dir, accepted)
 		if err != nil {
-			e.Excused = &End{Status: reports.Broken, Why: fmt.Sprintf("check the history again: %v", err), Exits: e.Exits}
+			broken := reports.Outcome{Status: reports.Broken, Why: fmt.Sprintf("check the history again: %v", err)}
+			e.Excused = &End{Outcome: broken, Exits: e.Exits}
 			return
 		}
 		results.Trouble = trouble

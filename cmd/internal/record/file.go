@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -35,11 +36,12 @@ type entry struct {
 	Job  int   `json:"job,omitempty"`
 	Plan *Plan `json:"plan,omitempty"`
 	// Attempt replaces the one with its number, if there is one.
-	Attempt *Attempt      `json:"attempt,omitempty"`
-	Remark  *Remark       `json:"remark,omitempty"`
-	State   State         `json:"state,omitempty"`
-	Failure string        `json:"failure,omitempty"`
-	Took    time.Duration `json:"took_ns,omitempty"`
+	Attempt  *Attempt           `json:"attempt,omitempty"`
+	Remark   *Remark            `json:"remark,omitempty"`
+	Obstacle *tracking.Obstacle `json:"obstacle,omitempty"`
+	State    State              `json:"state,omitempty"`
+	Failure  string             `json:"failure,omitempty"`
+	Took     time.Duration      `json:"took_ns,omitempty"`
 }
 
 // encode writes the whole record.
@@ -58,6 +60,9 @@ func (r Record) encode(w io.Writer) error {
 		}
 		for _, remark := range j.Remarks {
 			entries = append(entries, entry{Job: i + 1, Remark: &remark})
+		}
+		for _, obstacle := range j.Obstacles {
+			entries = append(entries, entry{Job: i + 1, Obstacle: &obstacle})
 		}
 		entries = append(entries, entry{Job: i + 1, State: j.State, Failure: j.Failure, Took: j.Took})
 	}
@@ -115,6 +120,7 @@ func (r *Record) apply(e entry) error {
 		r.Merged = e.Merged
 	case e.Background != nil:
 		r.Background = *e.Background
+		r.Background.migrate()
 	case e.Problem != nil:
 		e.Problem.Status = reports.Broken
 		r.Problems = append(r.Problems, *e.Problem)
@@ -143,6 +149,8 @@ func (j *Job) apply(e entry) error {
 		j.Failure = e.Failure
 	case e.Remark != nil:
 		j.Remarks = append(j.Remarks, *e.Remark)
+	case e.Obstacle != nil:
+		j.Obstacles = append(j.Obstacles, *e.Obstacle)
 	case e.Attempt != nil:
 		if err := e.Attempt.validate(j.Plan); err != nil {
 			return err

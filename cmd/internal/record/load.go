@@ -199,7 +199,7 @@ func (j Job) judgeUnplanned(name string, e evidence) *End {
 		possible = []reports.Expectation{""}
 	}
 
-	end := End{Status: reports.NotRun}
+	end := End{Outcome: reports.Outcome{Status: reports.NotRun}}
 	harmless := false
 	for _, expect := range possible {
 		one := classify(expect, e, nil)

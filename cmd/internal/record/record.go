@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -45,10 +46,11 @@ type Record struct {
 // A Job is one attempt of a suite or a search, or of one of its shards.
 type Job struct {
 	Plan
-	Attempts []Attempt
-	Remarks  []Remark
-	State    State
-	Took     time.Duration
+	Attempts  []Attempt
+	Remarks   []Remark
+	Obstacles []tracking.Obstacle
+	State     State
+	Took      time.Duration
 	// Failure is the error that ended it, if its state is [Aborted].
 	Failure string
 }
@@ -144,12 +146,14 @@ type Attempt struct {
 	Dir string `json:"dir,omitempty"`
 	// Ignored has the signatures of known bugs that the attempt's faults may trigger, and that the job avoids.
 	Ignored []string `json:"ignored,omitempty"`
-	// Example is the ID of the run that a [Repeat] repeats, and Sought has the signatures of its findings.
+	// Example is the ID of the run that a [Repeat] repeats, for the [tracking.Source] with the ID Source. Sought has the
+	// signatures that an attempt looks for.
+	Source  string   `json:"source,omitempty"`
 	Example string   `json:"example,omitempty"`
 	Sought  []string `json:"sought,omitempty"`
 	// ExampleHad is what that run had, if it was recorded.
 	ExampleHad *reports.Conditions `json:"example_had,omitempty"`
-	// Measured is that of the [Example].
+	// Measured is that of the [tracking.Example].
 	Measured bool `json:"measured,omitempty"`
 	// Twin is the number of the attempt whose seed an attempt of the base has, in order to count the Sought signatures.
 	Twin int `json:"twin,omitempty"`
@@ -161,15 +165,11 @@ type Attempt struct {
 
 // An End is the result of an attempt.
 type End struct {
-	Status reports.Status  `json:"status"`
-	Reason checking.Reason `json:"reason,omitempty"`
-	Why    string          `json:"why,omitempty"`
-	Took   time.Duration   `json:"took_ns,omitempty"`
-	// Name and Class replace those of the test case, if the attempt is [Unplanned].
-	Name  string `json:"name,omitempty"`
-	Class string `json:"class,omitempty"`
-	// Server is the target with its version.
-	Server string `json:"server,omitempty"`
+	// Outcome has all that the outputs show of the run; see [Attempt.outcome]. It has the Name and the Class of a test
+	// case only if the attempt is [Unplanned].
+	reports.Outcome
+	// Variant is that of [reports.Summary].
+	Variant string `json:"variant,omitempty"`
 	// Violations begin with one of the checker that first had evidence.
 	Violations []Violation `json:"violations,omitempty"`
 	// Exits describes the servers that exited by themselves, with their last lines.
@@ -185,8 +185,9 @@ type End struct {
 	Counts map[string]Count `json:"counts,omitempty"`
 	// Outdated has a warning for each signature of an earlier release that matched a crash of the run.
 	Outdated []string `json:"outdated,omitempty"`
-	// Settings are the values of [reproducer.LoadFlags] in a run with violations.
+	// Settings are the values of [reproducer.LoadFlags] in a run with violations, and Profile has randomized the others.
 	Settings map[string]string `json:"settings,omitempty"`
+	Profile  string            `json:"profile,omitempty"`
 	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
 	Stopped []string `json:"stopped,omitempty"`
 	Calls   int      `json:"calls,omitempty"`
@@ -198,23 +199,11 @@ type End struct {
 	// Recovered says that the job did not see the attempt end.
 	Recovered bool `json:"recovered,omitempty"`
 
-	accepted bool // see [acceptance.apply]
+	accepted bool // see [Background.apply]
 }
 
 // A Violation is one kind of violation in a run.
-type Violation struct {
-	Signature string `json:"signature"`
-	Why       string `json:"why"`
-	// Formerly has the broader signatures that earlier releases gave it.
-	Formerly []string `json:"formerly,omitempty"`
-	// Had is what the run had had when it showed the violation.
-	Had *reports.Conditions `json:"had,omitempty"`
-	// Expected says that the test case allows it, so that it is no finding.
-	Expected bool `json:"expected,omitempty"`
-}
-
-// Names returns the signature, and then the former ones.
-func (v Violation) Names() []string { return append([]string{v.Signature}, v.Formerly...) }
+type Violation = tracking.Violation
 
 // A Remark is what further attempts have shown about a finding.
 type Remark struct {
@@ -224,12 +213,10 @@ type Remark struct {
 	Text string `json:"text"`
 	// Command, if set, reproduces the finding better than that of its run.
 	Command string `json:"command,omitempty"`
-	// Target is that of a finding that was shrunk. Attempt is the number of the try that has the reproducer, if there is
-	// one, and Hits and Tries are its rate.
-	Target  string `json:"target,omitempty"`
-	Attempt int    `json:"attempt,omitempty"`
-	Hits    int    `json:"hits,omitempty"`
-	Tries   int    `json:"tries,omitempty"`
+	// Attempt is the number of the try that has the reproducer, or else of the last try. Hits and Tries are its rate.
+	Attempt int `json:"attempt,omitempty"`
+	Hits    int `json:"hits,omitempty"`
+	Tries   int `json:"tries,omitempty"`
 }
 
 // Damaged is the reason of an error that is due to a damaged file.
@@ -238,6 +225,16 @@ const Damaged checking.Reason = "damaged-file"
 // Problem returns the outcome that stands for an error of no particular run.
 func Problem(name string, err error) reports.Outcome {
 	return reports.Outcome{Name: name, Class: name, Part: true, Status: reports.Broken, Why: err.Error()}
+}
+
+// StartClass is the class of the outcome of a job that could not start.
+const StartClass = "start"
+
+// NotStarted returns the result of such a job.
+func NotStarted(name string, at time.Time, cause error) reports.Suite {
+	o := Problem("the job could not start", cause)
+	o.Class = StartClass
+	return reports.Suite{Name: name, Started: at, Done: true, Outcomes: []reports.Outcome{o}}
 }
 
 // Damage returns the problem of a file that cannot be read whole.
@@ -261,7 +258,8 @@ func (j *Job) nextNumber() int {
 	return j.Attempts[len(j.Attempts)-1].Number + 1
 }
 
-func (p Plan) series() string { return cmp.Or(p.Series, p.Name) }
+// SeriesName returns the name of the job in a memory.
+func (p Plan) SeriesName() string { return cmp.Or(p.Series, p.Name) }
 
 func (a Attempt) hasCase() bool { return a.Role == OfCase || a.Role == Repeat || a.Role == Replay }
 

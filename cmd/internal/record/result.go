@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -18,7 +19,7 @@ type Result struct {
 	// Night identifies the set of jobs, and Series names them as a memory does.
 	Night, Series string
 	// Tracked has the findings as a memory keeps them.
-	Tracked []Tracked
+	Tracked []tracking.Finding
 	// Searched has the findings of searches and repeats.
 	Searched []Finding
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
@@ -34,11 +35,10 @@ func (r Record) Result() Result {
 	result.Warnings = slices.Concat(r.Background.Warnings, r.Warnings)
 	result.Outcomes = slices.Clone(r.Problems)
 
-	tonight := newNight()
+	tonight := &night{}
 	var jobs []Job
 	for _, j := range r.Jobs {
-		jobs = append(jobs, r.Background.acceptance().applyTo(j))
-		tonight.jobs[j.series()] = true
+		jobs = append(jobs, r.Background.applyTo(j))
 	}
 
 	var names []string
@@ -49,7 +49,7 @@ func (r Record) Result() Result {
 		if r.Merged {
 			result.Outcomes = append(result.Outcomes, g.missingShards()...)
 		}
-		result.addGroup(g, newSearches(g, r.Background.acceptance(), tonight))
+		result.addGroup(g, newSearches(g, r.Background, tonight))
 	}
 	result.Name = strings.Join(names, "+")
 
@@ -65,27 +65,23 @@ func (r Record) Result() Result {
 		}
 	}
 
-	delete(tonight.jobs, "") // a part that has left nothing
 	result.Night = r.night()
-	result.Series = strings.Join(slices.Sorted(maps.Keys(tonight.jobs)), "+")
-	tonight.started = result.Started
-	tonight.done = result.Done
-	result.Tracked = tonight.track(r.Background)
-	result.Findings = Listing(result.Tracked, r.Background.Evidence)
+	tonight.track(r, &result)
 	if repeats := r.Background.Evidence != "" && len(result.Tracked) > 0; repeats && !result.Done && r.Has(Suite) {
 		result.Outcomes = append(result.Outcomes, reports.Outcome{
 			Name: "repeats of findings", Class: "repeats", Part: true, Status: reports.NotRun, Why: whyNotRun[Running],
 		})
 	}
-	result.Warnings = append(result.Warnings, r.outdated(result.Tracked)...)
+	result.Warnings = append(result.Warnings, r.warningsOf(result.Tracked)...)
 	result.Caveats = tonight.caveats.Caveats
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
 	return result
 }
 
-// outdated returns a warning for each signature of an earlier release that has matched a crash.
-func (r Record) outdated(tracked []Tracked) (warnings []string) {
+// warningsOf returns a warning for each signature of an earlier release that has matched a crash, and for each ticket
+// that covers more than it seems to.
+func (r Record) warningsOf(tracked []tracking.Finding) (warnings []string) {
 	formerly := map[string][]string{}
 	for _, j := range r.Jobs {
 		for _, a := range j.Attempts {
@@ -98,11 +94,12 @@ func (r Record) outdated(tracked []Tracked) (warnings []string) {
 			}
 		}
 	}
-	accepted := slices.Collect(maps.Keys(r.Background.Accepted))
-	for _, b := range r.Background.Limited {
-		accepted = append(accepted, b.Signatures...)
+	var accepted []string
+	for _, t := range r.Background.Tickets {
+		accepted = append(accepted, t.Signatures...)
 	}
 	warnings = append(warnings, reports.Outdated(accepted, formerly)...)
+	warnings = append(warnings, r.Background.TooBroad(tracked)...)
 
 	for _, t := range tracked {
 		for _, former := range t.Replaces {
@@ -302,14 +299,19 @@ func (p Plan) extraCase(name, class string) reports.Outcome {
 	return reports.Outcome{Name: name, Class: class, Suite: p.Name, Expect: string(reports.ExpectValid)}
 }
 
-// outcome returns a test case with the result of an attempt that has ended.
-func (a Attempt) outcome(o reports.Outcome) reports.Outcome {
-	o.Status = a.End.Status
-	o.Reason = a.End.Reason
+// outcome returns a test case with the result of an attempt that has ended. The test case supplies only its identity,
+// so that any other field of a run reaches all outputs.
+func (a Attempt) outcome(of reports.Outcome) reports.Outcome {
+	o := a.End.Outcome
+	o.Name = of.Name
+	o.Suite = of.Suite
+	o.Class = of.Class
+	o.ID = of.ID
+	o.Entry = of.Entry
+	o.Expect = of.Expect
+
 	o.Why = strings.TrimSpace(a.End.Why + "\n" + a.End.Exits)
-	o.Took = a.End.Took
-	o.Server = a.End.Server
-	o.Command = cmp.Or(a.Command, o.Command)
+	o.Command = cmp.Or(a.Command, of.Command)
 	o.Dir = a.Dir
 	o.Signatures = ""
 	for _, v := range a.End.Violations {

@@ -56,7 +56,7 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 	p := &progress{Runner: r, dir: d}
 	cases := d.job().cases()
 	var missing []int
-	for i, settled := range d.Nights.acceptance().applyTo(d.Job()).settled() {
+	for i, settled := range d.record.Background.applyTo(d.Job()).settled() {
 		if !settled {
 			missing = append(missing, i)
 		}
@@ -84,7 +84,7 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 			defer func() { <-slots }()
 			a, err := p.attempt(ctx, i)
 			if a.End != nil {
-				a.End = new(d.Nights.acceptance().apply(*a.End))
+				a.End = new(d.record.Background.apply(*a.End))
 				o = a.outcome(o)
 			}
 			p.publish()
@@ -123,7 +123,7 @@ func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 		case ctx.Err() != nil:
 			return a, nil //nolint:nilerr // the test case stays not run
 		case err != nil:
-			a.End = &End{Status: reports.Broken, Why: err.Error(), Unfinished: true}
+			a.End = &End{Outcome: reports.Outcome{Status: reports.Broken, Why: err.Error()}, Unfinished: true}
 			return p.dir.addAttempt(a)
 		}
 	}

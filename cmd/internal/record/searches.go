@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // The classes of the outcomes of a search, besides those of its inconclusive runs.
 const (
-	RunsClass     = "runs"
+	RunsClass     = tracking.SearchClass
 	FindingsClass = "findings"
 )
 
@@ -41,7 +42,7 @@ type Finding struct {
 // searches computes the part of a result that comes from the runs of a search and its shards, and from repeats.
 type searches struct {
 	plan     Plan
-	accepted acceptance
+	accepted Background
 	// tonight receives every attempt, with the end that counts.
 	tonight *night
 	// inBase has the signatures that the base has shown, at any time and in any shard.
@@ -55,7 +56,7 @@ type searches struct {
 	tally                 Tally
 }
 
-func newSearches(g group, accepted acceptance, tonight *night) *searches {
+func newSearches(g group, accepted Background, tonight *night) *searches {
 	s := &searches{
 		plan: g.plan(), accepted: accepted, tonight: tonight, rates: ratesOf(slices.Concat(g...)),
 		inBase: map[string]bool{}, findings: map[string]*Finding{}, numbers: map[reports.Status]int{},
@@ -123,9 +124,8 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 				a.End = new(s.accepted.apply(a.End.Without(s.inBase)))
 				s.addAttempt(a, &tally)
 			}
-			s.tonight.add(j.Plan, a)
+			s.tonight.add(j, a)
 		}
-		s.tonight.addShrunk(j)
 	}
 
 	forgiven := !TooManyUnknown(tally.Reasons[checking.TestedTooLittle], tally.Runs())
@@ -170,6 +170,7 @@ func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
 		o.Why = a.End.Exits
 	case a.End.Exits != "":
 		o.Reason = checking.NodeExited
+	case a.Role == Repeat && a.End.Troubled():
 	case !inconclusive || a.Role != OfSearch:
 		return
 	}
@@ -179,6 +180,9 @@ func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
 	s.numbers[o.Status]++
 	o.Class = string(o.Status)
 	o.Name = fmt.Sprintf("%s run %d", o.Status, s.numbers[o.Status])
+	if a.Role == Repeat {
+		o.Name += ", a repeat of " + prose.List(a.Sought)
+	}
 	s.inconclusive = append(s.inconclusive, o)
 }
 
@@ -192,7 +196,7 @@ func (s *searches) addViolations(a Attempt) {
 			s.findings[v.Signature] = f
 			with = cmp.Or(with, v.Signature)
 		}
-		f.fails = f.fails || s.accepted.reason(a.End.Server, v) == "" || a.End.Excused == nil
+		f.fails = f.fails || s.accepted.counts(*a.End, v) || a.End.Excused == nil
 		if replayed {
 			continue
 		}
@@ -214,12 +218,7 @@ func (s *searches) addTo(r *Result) {
 			f.Why = strings.TrimSuffix(f.Why, ".") + ". " + remark.Text
 		}
 		r.Searched = append(r.Searched, f)
-
-		// A suite's repeat gets an outcome only if it fails the suite for a further reason.
-		hasFailed := func(o reports.Outcome) bool {
-			return o.Status == reports.Failed && slices.Contains(strings.Fields(o.Signatures), signature)
-		}
-		if s.plan.Kind == Search || f.fails && !slices.ContainsFunc(r.Outcomes, hasFailed) {
+		if s.plan.Kind == Search || f.fails {
 			r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
 		}
 	}
@@ -255,9 +254,6 @@ func (s *searches) outcomeOf(f Finding) reports.Outcome {
 	o.Reason = ""
 	o.Signatures = f.Signature
 	o.Why = fmt.Sprintf("In %s: %s", prose.Count(f.Runs, "run"), f.Why)
-	if f.With != "" {
-		o.Why = fmt.Sprintf("In %s, first together with %s.", prose.Count(f.Runs, "run"), f.With)
-	}
 	if !f.fails {
 		o.Status = reports.Passed
 		o.Why = "Invalid, but accepted. " + o.Why

@@ -55,11 +55,9 @@ func (p Plan) attemptOf(o reports.Outcome) Attempt {
 	if filepath.IsLocal(o.Dir) {
 		a.Dir = o.Dir
 	}
-	a.End = &End{
-		Status: o.Status, Reason: o.Reason, Why: o.Why, Took: o.Took, Name: o.Name, Class: o.Class, Server: o.Server,
-	}
+	a.End = &End{Outcome: o}
 	signatures := strings.Fields(o.Signatures)
-	if o.Class == FindingsClass {
+	if o.Class == FindingsClass && len(signatures) == 0 {
 		signatures = []string{o.Name}
 	}
 	for _, signature := range signatures {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
@@ -97,7 +98,7 @@ func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reprodu
 	tester.Exact = true // the base excuses only the signatures that it shows
 	tester.Pin = append(slices.Clip(s.Base.Pin), reproducer.WholeLoad)
 	attempt := record.Attempt{Role: record.OfBase, Ignored: run.Avoided()}
-	tester.Runner = &record.Tries{Dir: s.dir, Attempt: attempt, Below: baseDir, Limit: 2 * s.Longest}
+	tester.Runner = &repeats.Tries{Dir: s.dir, Attempt: attempt, Below: baseDir, Limit: 2 * s.Longest}
 	most := baseTries
 	if rate := ways[0].Rate; rate.Hits > 0 {
 		most = min(rate.Needed(), 2*baseTries)

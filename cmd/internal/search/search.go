@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -33,7 +34,7 @@ type Search struct {
 	Series string
 	Nights record.Nights
 	// Repeater, if set, repeats the open findings of earlier nights first.
-	Repeater *record.Repeater
+	Repeater *repeats.Repeater
 	// Base may be nil.
 	Base *Base
 	// Target is the name under which the ledger knows the target.
@@ -291,7 +292,7 @@ func (s *state) isExample(end record.End) bool {
 
 func (s *state) argsOf(seed uint64) []string {
 	args := append(slices.Clone(s.Args), "--seed="+strconv.FormatUint(seed, 10))
-	excuses := s.Base != nil || len(s.Nights.Accepted)+len(s.Nights.Limited) > 0
+	excuses := s.Base != nil || len(s.Nights.Tickets) > 0
 	if s.FailFast && !excuses { // an excused bug must not cut the runs short
 		args = append(args, "--fail-fast")
 	}

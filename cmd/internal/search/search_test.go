@@ -103,7 +103,11 @@ func read(t *testing.T, path ...string) string {
 
 func statuses(s reports.Suite) (all []string) {
 	for _, o := range s.Outcomes {
-		all = append(all, fmt.Sprint(o.Name, " ", o.Status))
+		name := o.Name
+		if len(strings.Fields(o.Signatures)) > 1 && o.Class == record.FindingsClass {
+			name = o.Signatures
+		}
+		all = append(all, fmt.Sprint(name, " ", o.Status))
 	}
 	return all
 }
@@ -122,8 +126,8 @@ func TestResult(t *testing.T) {
 		"no run can start": {repeat("error", 50), []string{
 			"runs unknown", "error run 1 error", "error run 2 error", "error run 3 error",
 		}, 0},
-		"findings": {[]string{"log/a log/b", "valid", "log/a", "log/b log/c"}, []string{
-			"runs passed", "log/a failed", "log/b failed", "log/c failed",
+		"findings": {[]string{"log/a log/b", "valid", "log/a", "log/c"}, []string{
+			"runs passed", "log/a log/b failed", "log/c failed",
 		}, 4},
 		"one in twenty undecided":      {append(repeat("valid", 19), "undecided"), []string{"runs passed", "unknown run 1 unknown"}, 1},
 		"a run dies after a violation": {[]string{"log/a dies"}, []string{"runs passed", "log/a failed"}, 2},
@@ -147,7 +151,7 @@ func TestANewFindingIsShrunkOnce(t *testing.T) {
 	result := finish(t, first)
 	require.Equal(t, "5", reproducerIn(t, out, result.Outcomes[1].Command).Flags["nodes"], "with three it is valid")
 	require.Equal(t, "In 2 runs: <b>log/a</b> happened. Its reproducer showed it in 5 of 5 tries.", result.Outcomes[1].Why)
-	require.Equal(t, "In 1 run, first together with log/a.", result.Outcomes[2].Why)
+	require.Equal(t, "log/a log/b", result.Outcomes[1].Signatures)
 	require.Len(t, calls(first), 2+2+2+5, "two runs, two tries of the seed, two with fewer nodes, and five fresh ones")
 	require.NotContains(t, calls(first)[1], "--profile=fixed", "the first runs come before any try")
 	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
@@ -166,13 +170,13 @@ func TestANewFindingIsShrunkOnce(t *testing.T) {
 }
 
 func TestAFindingHasItsOwnDescription(t *testing.T) {
-	result := finish(t, scripted(t.TempDir(), "log/old", "log/old log/c"))
-	require.Equal(t, "In 1 run: <b>log/c</b> happened.", result.Outcomes[1].Why)
+	result := finish(t, scripted(t.TempDir(), "log/old", "log/old wire/c", "wire/c"))
+	require.Equal(t, "In 2 runs: <b>wire/c</b> happened.", result.Outcomes[2].Why)
 }
 
 func TestAFixedBugIsNotShrunk(t *testing.T) {
 	s := scripted(t.TempDir(), "log/a log/old")
-	require.Equal(t, []string{"runs passed", "log/a failed", "log/old failed"}, statuses(finish(t, s)))
+	require.Equal(t, []string{"runs passed", "log/a log/old failed"}, statuses(finish(t, s)))
 	require.Len(t, calls(s), 1)
 }
 
@@ -413,21 +417,23 @@ func TestASearchThatCannotBeginLeavesNothingGreen(t *testing.T) {
 	}
 }
 
+func TestATryMayShowAnotherAnomalyOfTheBug(t *testing.T) {
+	result := finish(t, scripted(t.TempDir(), "log/z"))
+	require.Equal(t, []string{"runs passed", "log/z log/a failed"}, statuses(result))
+	require.Contains(t, result.Outcomes[1].Why, "Its reproducer showed it in 5 of 5 tries")
+}
+
 func TestATryMayFindSomethingElse(t *testing.T) {
-	for signature, want := range map[string]string{
-		"log/z":       "Its reproducer showed it in 5 of 5 tries", // one bug can give several anomalies
-		"log/panic/f": "None of 3 tries",
-		"wire/z":      "None of 3 tries",
-	} {
+	for _, signature := range []string{"log/panic/f", "wire/z"} {
 		s := scripted(t.TempDir(), signature)
 		result := finish(t, s)
 		require.Equal(t, []string{"runs passed", "log/a failed", signature + " failed"}, statuses(result))
 		require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
-		require.Contains(t, result.Outcomes[2].Why, want)
+		require.Contains(t, result.Outcomes[2].Why, "None of 3 tries")
 		l, err := ledger.Read(s.Out)
 		require.NoError(t, err)
 		require.Nil(t, l.Findings["log/a"].Replay, "it was not shrunk")
-		require.Equal(t, signature == "log/z", l.Findings[signature].Replay != nil, signature)
+		require.Nil(t, l.Findings[signature].Replay, signature)
 	}
 }
 

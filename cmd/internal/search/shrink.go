@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -23,8 +25,8 @@ const (
 // A pending finding waits to be shrunk. dir is the run that first showed it.
 type pending struct{ signature, dir string }
 
-// queue plans to shrink a run's first new finding, unless that has a reproducer, or a later release has a fix, so that
-// there is nothing to report.
+// queue plans to shrink a run's first new finding, unless its row has had its turn or has a reproducer, or a later
+// release has a fix, so that there is nothing to report.
 func (s *state) queue(run Run, h *history.History, result record.Result) {
 	all := run.End.Signatures()
 	i := slices.IndexFunc(all, func(signature string) bool { return !s.seen[signature] })
@@ -32,8 +34,12 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 	if i < 0 || !ok || s.FailFast {
 		return
 	}
-	hasReproducer := reproducerOf(s.Out, findingOf(result, all[i])) != nil
-	if !hasReproducer && !hasFix(all[i], run.End.Violations, test.KnownBugs) {
+	f := findingOf(result, all[i])
+	row := findingOf(result, cmp.Or(f.With, f.Signature))
+	rowWasSeen := slices.ContainsFunc(strings.Fields(row.Signature+" "+row.Others), func(signature string) bool {
+		return s.seen[signature]
+	})
+	if !rowWasSeen && reproducerOf(s.Out, row) == nil && !hasFix(all[i], run.End.Violations, test.KnownBugs) {
 		s.pending = append(s.pending, pending{all[i], run.Dir})
 	}
 }
@@ -83,7 +89,7 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) er
 	shrinker := s.Shrinker
 	shrinker.Budget = allowed
 	shrinker.Pin = s.Pin
-	tries := record.Tries{Dir: s.dir, Limit: s.Longest + allowed}
+	tries := repeats.Tries{Dir: s.dir, Limit: s.Longest + allowed}
 	result, remark, err := tries.Shrink(ctx, shrinker, seeded, run)
 	s.shrinking += time.Since(began)
 	if err != nil || remark.Text == "" {

@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/memory"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -106,7 +107,7 @@ func TestLaterNightsRunTheReproducerOfASearch(t *testing.T) {
 		defer m.Close()
 		s.Nights.Memory = m
 		s.Ended = func(r Run) { news += len(r.New) }
-		s.Repeater = &record.Repeater{Plan: recordtest.Plan, Shrinker: s.Shrinker, Budget: time.Hour}
+		s.Repeater = &repeats.Repeater{Plan: recordtest.Plan, Shrinker: s.Shrinker, Budget: time.Hour}
 		result := finish(t, s)
 		require.NoError(t, os.RemoveAll(s.Out))
 		return result.Findings[0], len(calls(s)) - 1

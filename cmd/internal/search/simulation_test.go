@@ -177,7 +177,9 @@ func (s *simulation) checkResult(dir string, result reports.Suite) {
 		case owed == lastWords:
 			require.Contains(s, fmt.Sprint(text, result.Warnings), owed)
 		case s.kind == record.Search:
-			require.Contains(s, statuses(result), owed+" failed")
+			require.True(s, slices.ContainsFunc(result.Outcomes, func(o reports.Outcome) bool {
+				return o.Status == reports.Failed && slices.Contains(strings.Fields(o.Signatures), owed)
+			}), "%s was lost: %s", owed, text)
 		default:
 			require.Equal(s, reports.Failed, result.Worst(), "%s was lost: %s", owed, text)
 		}

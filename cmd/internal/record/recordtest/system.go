@@ -3,6 +3,7 @@ package recordtest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,7 +20,9 @@ import (
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -30,6 +33,8 @@ type Run struct {
 	Signatures, Behind []string
 	// Reason makes it unknown, if it has no signature that is not accepted.
 	Reason checking.Reason
+	// Server and Variant say what it tests. The default is "raft".
+	Server, Variant string
 	// Formerly is the signature that an earlier release gave each of them.
 	Formerly string
 	// Faults are the families of its faults, and Episodes counts those of the tolerated finding [Tolerated].
@@ -49,11 +54,12 @@ func Shrinker() reproducer.Shrinker {
 	}
 }
 
-// Plan is a [record.Repeater].Plan that runs the reproducer of an example, or else five nodes without faults.
-func Plan(t record.Tracked, dir string) (run record.RepeatRun, err error) {
+// Plan is a [repeats.Repeater].Plan that runs the reproducer of an example, or else five nodes without faults.
+func Plan(_ string, s tracking.Source, dir string) (run repeats.Run, err error) {
 	run.AtMost = time.Hour
-	run.Reproducer = reproducer.Reproducer{Finding: t.Signature, Nemesis: "none", Flags: reproducer.Flags{"nodes": "5"}}
-	if t.Example.Measured {
+	run.Reproducer = reproducer.Reproducer{Finding: s.Example.Signature, Nemesis: "none"}
+	run.Reproducer.Flags = reproducer.Flags{"nodes": "5"}
+	if s.Example.Measured {
 		run.Reproducer, err = reproducer.ReadStored(filepath.Join(dir, reproducer.File))
 	}
 	return run, err
@@ -156,7 +162,8 @@ func (s *System) writeJSON(path string, v any) error {
 
 func (r Run) results(accepted []string, cutShort bool) record.Results {
 	s := reports.Summary{
-		Target: "raft", Started: time.Now(), Why: "<b>why</b>", KnownBugs: []string{"tolerated x"}, CutShort: cutShort,
+		Target: cmp.Or(r.Server, "raft"), Variant: r.Variant, Started: time.Now(), Why: "<b>why</b>",
+		KnownBugs: []string{"tolerated x"}, CutShort: cutShort,
 	}
 	isAccepted := func(signature string) bool { return slices.Contains(accepted, signature) }
 	s.Signatures = slices.DeleteFunc(slices.Clone(r.Signatures), isAccepted)

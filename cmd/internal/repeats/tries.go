@@ -1,4 +1,4 @@
-package record
+package repeats
 
 import (
 	"context"
@@ -9,31 +9,35 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 )
 
 // Tries is the [reproducer.Runner] of a job: each try is an attempt. It is not safe for concurrent use.
 type Tries struct {
-	Dir *Dir
+	Dir *record.Dir
 	// Attempt is the pattern of the attempts, Below the subdirectory that has them, and Limit the time for each.
-	Attempt Attempt
+	Attempt record.Attempt
 	Below   string
 	Limit   time.Duration
 
 	// begun has the attempts by their paths, and needed those that the job's outputs may name.
-	begun  map[string]Attempt
+	begun  map[string]record.Attempt
 	needed map[string]bool
+	last   int // the number of the latest one
 }
 
 // Begin implements [reproducer.Runner].
 func (t *Tries) Begin(args []string) (string, error) {
 	if t.begun == nil {
-		t.begun = map[string]Attempt{}
+		t.begun = map[string]record.Attempt{}
 		t.needed = map[string]bool{}
 	}
 	a, err := t.Dir.Begin(t.Attempt, t.Below, args)
 	dir := filepath.Join(t.Dir.Path, a.Dir)
 	t.begun[dir] = a
+	t.last = a.Number
 	return dir, err
 }
 
@@ -41,7 +45,7 @@ func (t *Tries) Begin(args []string) (string, error) {
 func (t *Tries) Run(ctx context.Context, dir string, args []string) (child.Ended, error) {
 	a, end, err := t.Dir.Run(ctx, t.begun[dir], args, t.Limit)
 	t.begun[dir] = a
-	t.needed[dir] = t.Dir.Job().isEvidence(a)
+	t.needed[dir] = isEvidence(t.Dir.Job(), a)
 	if err == nil && t.needed[dir] {
 		err = t.Dir.Publish()
 	}
@@ -57,33 +61,36 @@ func (t *Tries) Discard(dir string) error {
 }
 
 // isEvidence reports whether an attempt is the first with one of its violations, or among the first with an exit.
-func (j Job) isEvidence(a Attempt) bool {
+// So is any repeat that has hung or crashed.
+func isEvidence(j record.Job, a record.Attempt) bool {
 	unseen, exits := a.End.Signatures(), 0
 	for _, other := range j.Attempts {
-		sameServer := (other.Role == OfBase) == (a.Role == OfBase)
+		sameServer := (other.Role == record.OfBase) == (a.Role == record.OfBase)
 		if other.Number == a.Number || other.End == nil || !sameServer {
 			continue
 		}
-		if TargetOf(other.End.Server) == TargetOf(a.End.Server) { // each target has its own findings
+		if tracking.TargetOf(other.End.Server) == tracking.TargetOf(a.End.Server) { // each target has its own findings
 			unseen = slices.DeleteFunc(unseen, func(s string) bool { return slices.Contains(other.End.Signatures(), s) })
 		}
 		if other.End.Exits != "" {
 			exits++
 		}
 	}
-	return len(unseen) > 0 || a.End.Exits != "" && exits < MaxExamples && a.Role != OfBase
+	earlyExit := a.End.Exits != "" && exits < record.MaxExamples && a.Role != record.OfBase
+	return len(unseen) > 0 || earlyExit || a.Role == record.Repeat && a.End.Troubled()
 }
 
 // Shrink makes the reproducer of a finding, puts it into the directory of a hit, and records what it has achieved.
 func (t *Tries) Shrink(
 	ctx context.Context, s reproducer.Shrinker, seeded reproducer.Reproducer, run *reproducer.Run,
-) (reproducer.Result, Remark, error) {
-	t.Attempt.Role = Replay
+) (reproducer.Result, record.Remark, error) {
+	t.Attempt.Role = record.Replay
 	t.Attempt.Ignored = run.Avoided()
+	t.Attempt.Sought = []string{seeded.Finding}
 	s.Runner = t
 	result, err := s.Shrink(ctx, seeded, run)
 
-	remark := Remark{Signature: seeded.Finding, Role: Replay, Target: TargetOf(run.Test.Target)}
+	remark := record.Remark{Signature: seeded.Finding, Role: record.Replay, Attempt: t.last}
 	switch {
 	case errors.Is(err, reproducer.ErrNoVerdict):
 		remark.Text = fmt.Sprintf("It could not be shrunk: %.300v.", err)

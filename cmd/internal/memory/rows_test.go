@@ -1,0 +1,398 @@
+package memory
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/index"
+)
+
+const green = `<header class="valid"`
+
+func shows(signatures ...string) recordtest.Run { return recordtest.Run{Signatures: signatures} }
+
+// rows returns the state and the signatures of each row.
+func rows(r record.Result) (all []string) {
+	for _, f := range r.Findings {
+		if f.With == "" {
+			all = append(all, strings.TrimSpace(fmt.Sprint(f.State, " ", f.Signature, " ", f.Others)))
+		}
+	}
+	return all
+}
+
+func ticket(signatures ...string) tracking.Ticket {
+	return tracking.Ticket{Whole: true, KnownBug: history.KnownBug{About: "https://example.org/7", Target: "raft", Signatures: signatures}}
+}
+
+func fixed(commit string, signatures ...string) tracking.Ticket {
+	t := ticket(signatures...)
+	t.Settles = reports.StateFixed
+	t.Claim = "fixed in " + commit
+	t.About = t.Claim
+	return t
+}
+
+// top returns the part of the page above the test cases.
+func (n *nightly) top() string {
+	top, _, _ := strings.Cut(n.page(), "Test cases")
+	return top
+}
+
+func TestWhichSignaturesShareARow(t *testing.T) {
+	const crashA, crashB = "log/panic/a", "log/panic/b"
+	for name, c := range map[string]struct {
+		nights [][]recordtest.Run
+		want   []string
+	}{
+		"anomalies of one run stay together": {
+			[][]recordtest.Run{{bugAB}, {shows("log/b")}}, []string{"ongoing log/a log/b"},
+		},
+		"so do those that a later run links": {
+			[][]recordtest.Run{{bugA, shows("log/b"), bugAB}}, []string{"new log/a log/b"},
+		},
+		"anomalies of different runs are apart": {
+			[][]recordtest.Run{{bugA}, {shows("log/b")}}, []string{"new log/b", "ongoing log/a"},
+		},
+		"another checker in the same runs": {
+			[][]recordtest.Run{{shows("log/a", "wire/x"), shows("wire/x")}}, []string{"new wire/x log/a"},
+		},
+		"until it shows alone": {
+			[][]recordtest.Run{{shows(crashA, crashB)}, {shows(crashB)}}, []string{"ongoing " + crashB, "ongoing " + crashA},
+		},
+		"an old row does not hide a new crash": {
+			[][]recordtest.Run{{shows(crashA)}, {shows(crashA, crashB)}}, []string{"new " + crashB, "ongoing " + crashA},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNightly(t)
+			var last record.Result
+			for _, runs := range c.nights {
+				last = n.night(runs...)
+			}
+			require.Equal(t, c.want, rows(last))
+			require.Equal(t, len(c.want), strings.Count(n.top(), `<div class="finding">`))
+			require.Equal(t, len(c.want), strings.Count(index.Markdown(last.Suite), " in raft | "))
+		})
+	}
+}
+
+func TestARowIsRepeatedAndClosedAsAWhole(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.night(bugA, shows("log/a", "log/b"), shows("log/c", "log/a"))
+
+	n.repeat = &valid
+	result := n.night(valid)
+	require.Equal(t, []string{"no longer reproduced log/a log/b log/c"}, rows(result))
+	require.Len(t, n.tries, 5)
+	require.Contains(t, n.page(), green)
+	require.Equal(t, []string{"returned log/a log/b log/c"}, rows(n.night(shows("log/c"))))
+}
+
+func TestARepeatAddsNoFailureToThatOfItsRow(t *testing.T) {
+	n := newNightly(t)
+	n.repeat = new(shows("log/a", "log/b", "log/c"))
+	require.Equal(t, 2, n.night(bugA, bugA).Count(reports.Failed))
+	result := n.night(valid)
+	require.Equal(t, 1, result.Count(reports.Failed))
+	require.Equal(t, "log/a log/b log/c", result.Outcomes[1].Signatures)
+}
+
+func TestARowClosesOnlyWhenEachSourceIsClean(t *testing.T) {
+	on := func(version string, run recordtest.Run) recordtest.Run {
+		run.Server = "raft@" + version
+		return run
+	}
+	n := newNightly(t)
+	n.classes = []string{"old", "new"}
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &valid
+	n.repeatOf = map[string]recordtest.Run{"old": on("v1.0.0", bugA), "new": on("v2.0.0", bugA)}
+	sources := n.night(on("v1.0.0", bugA), on("v2.0.0", bugA)).Tracked[0].Sources
+	require.Equal(t, sources[0].Example.ID, sources[1].Example.ID, "one reproducer serves both")
+	require.Equal(t, 6, sources[1].RepeatHits, "and it was checked on the second")
+
+	n.repeatOf["new"] = on("v2.0.1", valid)
+	f := n.night(on("v1.0.0", valid), on("v2.0.1", valid)).Findings[0]
+	require.Equal(t, reports.StateOngoing, f.State)
+	require.Contains(t, f.Progress(), "seen on raft@v1.0.0 and raft@v2.0.0; clean on raft@v2.0.1")
+	require.Contains(t, n.page(), "--target raft@v2.0.1")
+
+	n.repeatOf["old"] = on("v1.0.0", valid)
+	require.Equal(t, reports.StateClosed, n.night(on("v1.0.0", valid), on("v2.0.1", valid)).Findings[0].State)
+	require.Len(t, n.tries, 5, "the clean source is not repeated")
+}
+
+func TestAReproducerThatMissesALiveBugIsReplaced(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	first := n.night(bugAB).Tracked[0].Sources[0].Example
+
+	n.shrinker.Budget = 0
+	n.repeat = &valid // one of two bugs was fixed
+	s := n.night(shows("log/b")).Tracked[0].Sources[0]
+	require.NotEqual(t, first.ID, s.Example.ID)
+	require.Equal(t, "log/b", s.Example.Signature)
+	require.Greater(t, s.Needed(), 5)
+}
+
+func TestProgressEstimatesTheNights(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugA, bugA, bugA)
+	n.repeat = &slow
+	n.firstRepeats = []recordtest.Run{valid, valid}
+	require.Equal(t, 2, n.night(valid).Findings[0].NightsLeft, "three more, at two a night")
+}
+
+func TestAFixedFindingLeavesAndReturns(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugAB, valid)
+	n.repeat = &valid
+	n.tickets = []tracking.Ticket{ticket("log/a", "log/b"), fixed("4f2a9c1", "log/a", "log/b")}
+	require.Equal(t, []string{"fixed log/a log/b"}, rows(n.night(valid)))
+	require.Contains(t, n.page(), green)
+	require.NotContains(t, n.top(), "log/a")
+	require.NotEmpty(t, n.tries)
+
+	n.repeat = &bugA
+	result := n.night(valid)
+	require.Equal(t, reports.Failed, result.Worst(), "its old ticket does not hide it")
+	require.Equal(t, []string{"returned log/a log/b"}, rows(result))
+	require.Contains(t, n.top(), "It was declared fixed in 4f2a9c1, but showed again")
+
+	n.repeat = nil
+	require.Equal(t, []string{"ongoing log/a log/b"}, rows(n.night(valid)), "the same claim does not settle it again")
+	n.tickets = append(n.tickets, fixed("77e01b2", "log/a", "log/b"))
+	require.Equal(t, []string{"fixed log/a log/b"}, rows(n.night(valid)))
+	require.Equal(t, []string{"returned log/a log/b"}, rows(n.night(bugA)))
+	require.Equal(t, []string{"ongoing log/a log/b"}, rows(n.night(valid)), "nor does the first")
+}
+
+func TestAFixedFindingIsRepeatedForAWhile(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugAB)
+	n.repeat = &valid
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/b")}
+	for range 7 {
+		require.Equal(t, []string{"fixed log/a log/b"}, rows(n.night(valid)), "one signature settles the row")
+		require.NotEmpty(t, n.tries)
+		n.tickets = nil
+	}
+	require.Empty(t, n.night(valid).Findings)
+	require.Empty(t, n.tries)
+	n.repeat = nil
+	require.Equal(t, "failed; returned log/a 1/1; returned log/b 0/1", morning(n.night(bugA)))
+}
+
+func TestASettledFindingReturnsWithoutItsMemory(t *testing.T) {
+	obsolete := fixed("", "log/a")
+	obsolete.Settles = reports.StateObsolete
+	for _, settled := range []tracking.Ticket{obsolete, fixed("4f2a9c1", "log/a")} {
+		n := newNightly(t)
+		n.tickets = []tracking.Ticket{settled}
+		require.Equal(t, "failed; returned log/a 1/1", morning(n.night(bugA)))
+	}
+}
+
+func TestAFixInAVersion(t *testing.T) {
+	inVersion := fixed("v1.2.0", "log/a")
+	inVersion.Fixed = []string{"v1.2.0"}
+	n := newNightly(t)
+	n.tickets = []tracking.Ticket{inVersion}
+	for range 2 {
+		result := n.night(recordtest.Run{Signatures: bugA.Signatures, Server: "raft@v1.1.0"})
+		require.Equal(t, reports.Passed, result.Worst())
+		require.Contains(t, result.Findings[0].Progress(), "it still shows in raft@v1.1.0")
+	}
+	require.Equal(t, "failed; returned log/a 1/1", morning(n.night(recordtest.Run{Signatures: bugA.Signatures, Server: "raft@v1.2.0"})))
+	n.night(recordtest.Run{Signatures: bugA.Signatures, Server: "raft@v1.1.0"})
+	require.NotContains(t, n.page(), green)
+}
+
+func TestATicketCoversItsRowAndNoMore(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, run recordtest.Run
+		want        []string
+	}{
+		"a further anomaly in its run": {bugA, bugAB, []string{"accepted log/a log/b"}},
+		"that anomaly alone":           {bugAB, shows("log/b"), []string{"ongoing log/b", "accepted log/a"}},
+		"a finding of another row":     {shows("log/b"), bugAB, []string{"ongoing log/b", "accepted log/a"}},
+		"another checker":              {bugA, shows("log/a", "wire/x"), []string{"new wire/x", "accepted log/a"}},
+		"a crash":                      {bugA, shows("log/a", "log/panic/f"), []string{"new log/panic/f", "accepted log/a"}},
+		"another target":               {bugA, recordtest.Run{Signatures: bugA.Signatures, Server: "etcd"}, []string{"new log/a", "accepted log/a"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNightly(t)
+			n.night(c.before)
+			n.tickets = []tracking.Ticket{ticket("log/a")}
+			result := n.night(c.run)
+			require.Equal(t, c.want, rows(result))
+			require.Equal(t, len(c.want) == 1, result.Worst() == reports.Passed)
+			require.Contains(t, n.page(), `<a href="https://example.org/7"`)
+		})
+	}
+}
+
+func TestTicketsJoinAndDivideRows(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugAB, shows("wire/x"))
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a"), ticket("log/b", "wire/x")}
+	for range 2 {
+		require.Equal(t, []string{"accepted log/b wire/x", "fixed log/a"}, rows(n.night(shows("wire/x"))))
+	}
+}
+
+func TestATicketWithoutATargetIsNamed(t *testing.T) {
+	n := newNightly(t)
+	n.tickets = accepting("log/a")
+	result := n.night(bugA, recordtest.Run{Signatures: bugA.Signatures, Server: "etcd"})
+	require.Contains(t, result.Warnings[1], "names no target, so it covers etcd and raft")
+}
+
+func TestAnotherFindingBlocksRepeatsWithoutLoweringTheRate(t *testing.T) {
+	n := newNightly(t)
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.night(bugA)
+	n.shrinker.Budget = 0
+	n.tickets = []tracking.Ticket{ticket("log/b")}
+	n.repeat = new(shows("log/b"))
+	n.night(shows("log/b"))
+	require.Contains(t, n.page(), "blocked, because its repeats show log/b, which may hide it")
+
+	n.repeat = nil
+	require.Equal(t, 5, n.night(bugA).Findings[0].RateRuns)
+}
+
+func TestARepeatThatHangsIsKeptAndUndoesCleanOnes(t *testing.T) {
+	for _, reason := range []checking.Reason{checking.NotServing, checking.NodeExited} {
+		n := newNightly(t)
+		n.repeat = &bugA
+		n.night(bugA)
+		n.repeat = &valid
+		n.firstRepeats = []recordtest.Run{valid, valid, {Reason: reason}}
+		result := n.night(valid)
+
+		require.Equal(t, "unknown; ongoing log/a 4/7", morning(result))
+		require.Zero(t, result.Findings[0].CleanRepeats)
+		listed := result.Outcomes[1]
+		require.Equal(t, "unknown run 1, a repeat of log/a", listed.Name)
+		require.FileExists(t, filepath.Join(n.out, listed.Dir, history.File))
+	}
+}
+
+func TestAnotherJobRepeatsAFindingOfTheSameDeployment(t *testing.T) {
+	n := newNightly(t)
+	n.series = "once"
+	n.repeat = &bugA
+	n.night(bugA)
+
+	n.series = "nightly"
+	n.repeat = &valid
+	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
+	n.night(valid)
+	require.Contains(t, n.page(), green)
+	require.Contains(t, n.top(), "once</a> failed")
+}
+
+func TestAFindingOfAnotherDeploymentDoesNotStayNew(t *testing.T) {
+	n := newNightly(t)
+	n.series = "once"
+	n.night(recordtest.Run{Signatures: bugA.Signatures, Variant: "tls=true"})
+	n.series = "nightly"
+	n.repeat = &valid
+	n.night(valid)
+	require.Contains(t, n.top(), "findings: 1 new", "both may be jobs of one night")
+	n.night(valid)
+	require.Contains(t, n.top(), "findings: 1 ongoing")
+	require.Contains(t, n.top(), `<header class="unknown"`)
+}
+
+func TestAFindingOfATargetThatIsGoneBecomesObsolete(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugA)
+	n.repeat = &valid
+	n.planErr = repeats.ErrNoTarget
+	renamed := recordtest.Run{Server: "renamed"}
+	for range 6 {
+		require.Equal(t, "passed; ongoing log/a 1/1", morning(n.night(renamed)))
+		require.Contains(t, n.top(), "blocked, because night no longer tests raft")
+	}
+	require.Equal(t, "passed; obsolete log/a 1/1", morning(n.night(renamed)))
+	require.Contains(t, n.page(), green)
+}
+
+func TestAnExampleThatCannotBeRunIsReplaced(t *testing.T) {
+	n := newNightly(t)
+	n.repeat = &bugA
+	first := n.night(bugA).Tracked[0].Sources[0].Example.ID
+	n.planErr = errors.New("its reproducer is lost")
+	for range 8 {
+		require.Equal(t, reports.StateOngoing, n.night(valid).Findings[0].State)
+	}
+	require.NotEqual(t, first, n.night(bugA).Tracked[0].Sources[0].Example.ID)
+}
+
+func TestANightThatCouldNotStart(t *testing.T) {
+	n := newNightly(t)
+	fail := func(name string) {
+		m := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
+		defer m.Close()
+		require.NoError(t, m.KeepFailure(record.NotStarted(name, time.Now(), errors.New("no flag <time-limt>"))))
+		require.NotContains(t, n.page(), green)
+		require.Contains(t, n.top(), "could not start")
+		require.Contains(t, n.top(), "no flag &lt;time-limt&gt;")
+	}
+	n.night(valid)
+	fail("mistyped")
+	n.night(valid)
+	require.Contains(t, n.page(), green)
+
+	fail("night")
+	n.series = "another"
+	n.night(valid)
+	require.Contains(t, n.top(), time.Now().UTC().Format(time.DateOnly)+": night could not start")
+}
+
+func TestOverdue(t *testing.T) {
+	const day = 24 * time.Hour
+	for want, days := range map[time.Duration][]int{3 * day / 2: {0}, 9 * day / 2: {0, 1, 4, 5}, retired: {0, 7, 14}} {
+		var nights []nightLink
+		for _, d := range days {
+			nights = append(nights, nightLink{night: night{Started: time.Unix(0, 0).AddDate(0, 0, d)}})
+		}
+		require.Equal(t, want, overdue(nights).Sub(nights[len(nights)-1].Started))
+	}
+}
+
+func TestRepairLinks(t *testing.T) {
+	m := Open(t.Context(), record.Machine{}, t.TempDir(), Options{})
+	defer m.Close()
+	from := t.TempDir()
+	const page = `<a href="a%20b.log">1</a><a class="x" href="gone.log#L1">2</a><a href="../index.html">3</a><a href="#x">4</a>`
+	require.NoError(t, os.WriteFile(filepath.Join(from, "report.html"), []byte(page), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(from, "a b.log"), nil, 0o644))
+	require.NoError(t, m.store("findings/1", from, []string{"report.html", "a b.log"}, func(string) error { return nil }))
+
+	stored, err := os.ReadFile(filepath.Join(m.path, "findings/1/report.html"))
+	require.NoError(t, err)
+	require.Equal(t, `<a href="a%20b.log">1</a><a class="x" title="The memory does not keep this file.">2</a>`+
+		`<a href="../../index.html">3</a><a href="#x">4</a>`, string(stored))
+}
