@@ -60,6 +60,7 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 	var err error
 	if runDir == "" {
 		err = root.ExecuteContext(ctx)
+		defer a.reportNotStarted(ctx, declared, err, stderr) // after the error is printed
 	} else {
 		err = asChild(ctx, runDir, stdout, root.ExecuteContext)
 	}

@@ -29,7 +29,7 @@ that it had in any of them. The exit codes are those of 'sunder suite'.`,
 		Args: cmdline.Arguments(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, dirs := args[0], args[1:]
-			if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 {
+			if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 && !isUnused(out) {
 				return cmdline.Usage(cmd, fmt.Errorf("%s is not empty; the first argument must be a new directory", out))
 			}
 			if err := nights.check(out); err != nil {

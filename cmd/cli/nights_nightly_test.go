@@ -4,6 +4,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -20,11 +21,13 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-var recordNights = flag.Bool("record-nights", false, "replace the records in "+nightsData)
+var recordNights = flag.Bool("record-nights", false, "write the missing records in "+nightsData)
 
-// The guide's script runs ten nights of a real store. With -artifacts, the page of each morning is kept.
+// The guide's script runs ten nights of a real store, and then some with mishaps and with etcd. With -artifacts, the
+// page of each morning is kept.
 func TestTenNights(t *testing.T) {
 	needTools(t, "python3")
+	needNamespaces(t, "etcd", "etcd@v3.6.16")
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS(nightsData)))
 	self, err := os.Executable()
@@ -41,6 +44,9 @@ func TestTenNights(t *testing.T) {
 		out, err := filepath.EvalSymlinks(filepath.Join(dir, "results", "latest"))
 		require.NoError(t, err)
 		n.requireMorning(t, out, memory)
+		if n.broken {
+			continue
+		}
 
 		s, err := reports.ReadSuite(out)
 		require.NoError(t, err)
@@ -48,7 +54,7 @@ func TestTenNights(t *testing.T) {
 		for _, f := range s.Findings {
 			require.FileExists(t, filepath.Join(out, f.Dir, reports.HTMLFile))
 		}
-		if *recordNights {
+		if _, err := os.Stat(recordedNight(i)); err != nil && *recordNights {
 			recordNight(t, out, dir, recordedNight(i))
 		}
 	}
@@ -63,10 +69,21 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 	if len(strings.Fields(n.repeats)) == 1 {
 		budget = "2s" // a run takes more than half of that
 	}
-	args := []string{"nightly.yaml", "results", "--repeat-budget", budget}
-	if n.ticket {
-		args = append(args, "--pass-despite", "tickets.yaml")
+	if n.suite != "" && n.code == child.Valid {
+		budget = "5m"
 	}
+	args := []string{"nightly.yaml", "results", "--repeat-budget", budget}
+	if n.tickets != "" {
+		args = append(args, "--pass-despite", n.tickets)
+	}
+	if n.lostCache {
+		require.NoError(t, os.RemoveAll(filepath.Join(dir, "results", "memory")))
+	}
+	suite := storedBytes(t, nightsData, cmp.Or(n.suite, "nightly.yaml"))
+	if n.broken {
+		suite = []byte(brokenSuite)
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "nightly.yaml"), suite, 0o644))
 
 	target := storedBytes(t, nightsData, "store.yaml")
 	if n.engineDown { // the other nights save the time that containers take
@@ -101,7 +118,9 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 	t.Log(said.String())
 	require.Equal(t, n.code, cmd.ProcessState.ExitCode(), err)
 	require.True(t, allBegun(), "there were fewer runs than planned")
-	require.Equal(t, len(strings.Fields(n.repeats)), strings.Count(said.String(), "\nrepeat of "))
+	if n.suite == "" {
+		require.Equal(t, len(strings.Fields(n.repeats)), strings.Count(said.String(), "\nrepeat of "))
+	}
 }
 
 // recordNight copies the record in out, without what it knew of earlier nights, and without the working directory.

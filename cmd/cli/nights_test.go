@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"regexp"
+	"html"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,6 +22,8 @@ const (
 
 	firstBug  = "linear/dirty-read"
 	secondBug = "linear/phantom-value"
+
+	brokenSuite = "flags: {time-limt: 1s}\nruns: [{target: raft}]\n"
 )
 
 // A playedNight is what happens to the store of testdata/nights in one night, and what the morning shows.
@@ -28,14 +32,17 @@ type playedNight struct {
 	// cases and repeats have the store's behaviour in each run.
 	cases, repeats     string
 	engineDown, killed bool
-	// ticket says that the job passes despite the second bug.
-	ticket bool
+	// broken says that the suite's file has a mistake, and lostCache that the memory is gone.
+	broken, lostCache bool
+	// suite and tickets name the files of the job. The default suite tests the store.
+	suite, tickets string
 	// inREADME says that the README has a picture of this morning.
 	inREADME bool
 
 	code          int // of a killed night, that of its merge
 	first, second reports.FindingState
 	clean         int // repeats of the first bug
+	says          string
 }
 
 var tenNights = []playedNight{
@@ -57,12 +64,34 @@ var tenNights = []playedNight{
 		code: child.Invalid, first: reports.StateOngoing, second: reports.StateOngoing, clean: 1,
 	},
 	{
-		about: "it is closed", cases: "ok phantom", repeats: "ok ok ok ok ok ok ok", ticket: true,
+		about: "it is closed", cases: "ok phantom", repeats: "ok ok ok ok ok ok ok", tickets: "tickets.yaml",
 		code: child.Valid, first: reports.StateClosed, second: reports.StateAccepted, clean: 8, // for 4 hits in 8
 	},
 	{
-		about: "it returns", cases: "dirty phantom", repeats: "dirty dirty dirty", ticket: true,
+		about: "it returns", cases: "dirty phantom", repeats: "dirty dirty dirty", tickets: "tickets.yaml",
 		code: child.Invalid, first: reports.StateReturned, second: reports.StateAccepted,
+	},
+	{about: "the suite's file is broken", broken: true, code: child.Usage, says: "could not start"},
+	{
+		about: "both are declared fixed", cases: "ok ok", repeats: "ok ok ok ok ok ok ok ok ok ok", tickets: "fixed.yaml",
+		code: child.Valid, first: reports.StateFixed, second: reports.StateFixed, clean: 5, says: "no open findings",
+	},
+	{
+		about: "a repeat shows the second", cases: "ok ok", repeats: "ok phantom phantom phantom phantom", tickets: "fixed.yaml",
+		code: child.Invalid, first: reports.StateFixed, second: reports.StateReturned, clean: 5,
+		says: "It was declared fixed in 77e01b2, but showed again",
+	},
+	{
+		about: "the cache is lost", lostCache: true, cases: "ok phantom", repeats: "phantom phantom phantom",
+		tickets: "fixed.yaml", code: child.Invalid, second: reports.StateReturned, says: "has no memory of earlier nights",
+	},
+	{
+		about: "a version of etcd has stale reads", lostCache: true, suite: "etcd-old.yaml", code: child.Invalid,
+		says: "seen on etcd@v3.6.16",
+	},
+	{
+		about: "a new version has none", suite: "etcd-new.yaml", code: child.Valid,
+		says: "seen on etcd@v3.6.16; clean on etcd@v3.7.5",
 	},
 }
 
@@ -71,15 +100,27 @@ func recordedNight(i int) string { return filepath.Join(nightsData, fmt.Sprintf(
 
 // requireMorning checks the outputs of a night, and the page of the memory.
 func (n playedNight) requireMorning(t *testing.T, out, memory string) {
-	s, err := reports.ReadSuite(out)
-	require.NoError(t, err)
+	const green = `<header class="valid"`
 	page := string(storedBytes(t, memory, reports.IndexFile))
 	junit := string(storedBytes(t, out, reports.JUnitFile))
+	require.Contains(t, page, n.says)
+	if n.broken {
+		require.NotContains(t, page, green)
+		require.Regexp(t, `(?s)errors="1".*could not start.*time-limt`, junit)
+		return
+	}
 
+	s, err := reports.ReadSuite(out)
+	require.NoError(t, err)
 	states := map[string]reports.FindingState{firstBug: "", secondBug: ""}
 	open := false
 	for _, f := range s.Findings {
-		states[f.Signature] = f.State
+		if f.With != "" {
+			continue
+		}
+		if f.Target == "store" {
+			states[f.Signature] = f.State
+		}
 		open = open || f.Open()
 		for _, text := range []string{page, junit, string(storedBytes(t, out, reports.SummaryFile))} {
 			require.Contains(t, text, f.Signature)
@@ -90,9 +131,8 @@ func (n playedNight) requireMorning(t *testing.T, out, memory string) {
 		}
 	}
 	require.Equal(t, map[string]reports.FindingState{firstBug: n.first, secondBug: n.second}, states)
-	require.Contains(t, junit, `name="registers seed 2"`)
+	require.Equal(t, n.suite == "", strings.Contains(junit, `name="registers seed 2"`))
 
-	const green = `<header class="valid"`
 	if open || n.code != child.Valid {
 		require.NotContains(t, page, green)
 	} else {
@@ -100,7 +140,8 @@ func (n playedNight) requireMorning(t *testing.T, out, memory string) {
 	}
 }
 
-// TestTenNights, of the nightly tier, writes these records if it is given -record-nights.
+// TestTenNights, of the nightly tier, writes the missing records if it is given -record-nights. The first ten have the
+// format of release e9c5298d.
 func TestTenRecordedNights(t *testing.T) {
 	t.Parallel()
 	memory := t.TempDir()
@@ -108,12 +149,18 @@ func TestTenRecordedNights(t *testing.T) {
 		t.Log("night", i+1, n.about)
 		out := t.TempDir()
 		args := []string{"merge", "--memory", memory, out, recordedNight(i)}
-		if n.ticket {
-			args = append(args, "--pass-despite", filepath.Join(nightsData, "tickets.yaml"))
+		if n.broken {
+			args = []string{"suite", writeFile(t, "nightly.yaml", brokenSuite), "--memory", memory, "--out", out}
+		}
+		if n.lostCache {
+			require.NoError(t, os.RemoveAll(memory))
+		}
+		if n.tickets != "" {
+			args = append(args, "--pass-despite", filepath.Join(nightsData, n.tickets))
 		}
 		code, stdout, stderr := typed(t, args...)
 		require.Equal(t, n.code, code, "%s%s", stdout, stderr)
-		require.Equal(t, i == 0, strings.Contains(stderr, "has no memory of earlier nights"), stderr)
+		require.Equal(t, i == 0 || n.lostCache, strings.Contains(stderr, "has no memory of earlier nights"), stderr)
 		n.requireMorning(t, out, memory)
 		if n.inREADME && *takePictures {
 			screenshot(t, filepath.Join(memory, reports.IndexFile), filepath.Join(root, "docs", "morning.png"), 670)
@@ -142,4 +189,50 @@ func TestNightlyScriptRemovesOnlyItsOldNights(t *testing.T) {
 	require.NoDirExists(t, old(2))
 	require.DirExists(t, old(3))
 	require.DirExists(t, notes)
+}
+
+func TestAJobThatCannotStartSaysSo(t *testing.T) {
+	for name, args := range map[string][]string{
+		"a missing file": {"suite", "missing.yaml", "--out", "OUT"},
+		"a wrong flag":   {"suite", "--time-budgt", "1m", "smoke", "--out=OUT"},
+		"a wrong ticket": {"suite", "smoke", "--pass-despite", writeFile(t, "t.yaml", "findings: [{signature: a/b, fixed: COMMIT}]"), "-o", "OUT"},
+		"a search":       {"search", "--target", "etcf", "-o", "OUT"},
+		"a merge":        {"merge", "OUT", "missing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			code, _, stderr := typed(t, append(args, "--memory", "memory")...)
+			require.Equal(t, child.Usage, code)
+			cause, _, _ := strings.Cut(strings.TrimPrefix(stderr, "sunder: "), "\n")
+			for _, path := range []string{"OUT/junit.xml", "memory/index.html"} {
+				require.Contains(t, html.UnescapeString(string(storedBytes(t, ".", path))), "could not start")
+				require.Contains(t, html.UnescapeString(string(storedBytes(t, ".", path))), cause)
+			}
+			require.True(t, isUnused("OUT"), "the corrected command can use it")
+		})
+	}
+}
+
+func TestARefusedSuiteKeepsTheResultsInItsDirectory(t *testing.T) {
+	out := t.TempDir()
+	requireExit(t, child.Valid, "merge", out, recordedNight(0))
+	before := storedBytes(t, out, reports.JUnitFile)
+	requireExit(t, child.Usage, "suite", "smoke", "--out", out)
+	require.Equal(t, before, storedBytes(t, out, reports.JUnitFile))
+}
+
+// The lines that the page suggests are a valid file once their last value is filled in.
+func TestSuggestedEntriesSettleTheirFinding(t *testing.T) {
+	memory := t.TempDir()
+	requireExit(t, child.Invalid, "merge", "--memory", memory, t.TempDir(), recordedNight(2))
+	page := html.UnescapeString(string(storedBytes(t, memory, reports.IndexFile)))
+	lines := regexp.MustCompile(`  - \{target: store, .*?\}`).FindAllString(page, -1)
+	require.Len(t, lines, 3)
+
+	for i, want := range []reports.FindingState{reports.StateAccepted, reports.StateFixed, reports.StateObsolete} {
+		file := writeFile(t, "tickets.yaml", "findings:\n"+strings.Replace(lines[i], "COMMIT", "0123456", 1))
+		out := t.TempDir()
+		requireExit(t, child.Valid, "merge", "--memory", memory, "--pass-despite", file, out, recordedNight(3))
+		require.Equal(t, want, findingsOf(t, out)["store"].State)
+	}
 }

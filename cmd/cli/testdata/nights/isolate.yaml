@@ -1,0 +1,2 @@
+faults:
+  - at 2s isolate leader for 7s
