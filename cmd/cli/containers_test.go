@@ -28,12 +28,12 @@ import (
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 
+// The targets take turns: four clusters in containers saturate two cores, and a starved run has no verdict.
 func TestRunsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul")
 	t.Parallel()
 	for target, tt := range map[string]timetable{"raft": fastElections, "etcd": slowFailovers, "consul": slowFailovers} {
 		t.Run(target, func(t *testing.T) {
-			t.Parallel()
 			stdout, _ := live(t, child.Valid, tt.run(t, "--fleet docker --target "+target, "kill leader", "isolate leader")...)
 			require.FileExists(t, lastLine(stdout))
 		})
