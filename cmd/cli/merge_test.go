@@ -103,5 +103,5 @@ func TestMergeRefusesToWriteIntoAPart(t *testing.T) {
 	_, err = suite.Merge(out, parts)
 	require.ErrorContains(t, err, "must not contain each other")
 	require.NoDirExists(t, out)
-	require.NoDirExists(t, memory)
+	require.Contains(t, string(storedBytes(t, memory, reports.IndexFile)), "must not contain each other")
 }
