@@ -84,7 +84,7 @@ func (f SuiteFinding) Open() bool {
 // Progress says how often a finding has shown or else how far it is from being closed, and in which versions.
 func (f SuiteFinding) Progress() string {
 	text := f.standing()
-	if strings.Contains(f.SeenOn, "@") && f.State != StateFound {
+	if strings.Contains(f.SeenOn, "@") {
 		text += "; seen on " + prose.List(strings.Fields(f.SeenOn))
 	}
 	if strings.Contains(f.CleanOn, "@") {

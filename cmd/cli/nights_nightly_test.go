@@ -81,7 +81,7 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 	}
 	suite := storedBytes(t, nightsData, cmp.Or(n.suite, "nightly.yaml"))
 	if n.broken {
-		suite = []byte(brokenSuite)
+		suite = bytes.Replace(suite, []byte("time-limit"), []byte("time-limt"), 1)
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nightly.yaml"), suite, 0o644))
 

@@ -22,8 +22,6 @@ const (
 
 	firstBug  = "linear/dirty-read"
 	secondBug = "linear/phantom-value"
-
-	brokenSuite = "flags: {time-limt: 1s}\nruns: [{target: raft}]\n"
 )
 
 // A playedNight is what happens to the store of testdata/nights in one night, and what the morning shows.
@@ -150,7 +148,7 @@ func TestTenRecordedNights(t *testing.T) {
 		out := t.TempDir()
 		args := []string{"merge", "--memory", memory, out, recordedNight(i)}
 		if n.broken {
-			args = []string{"suite", writeFile(t, "nightly.yaml", brokenSuite), "--memory", memory, "--out", out}
+			args = []string{"suite", "nightly", "--time-limt=1s", "--memory", memory, "--out", out}
 		}
 		if n.lostCache {
 			require.NoError(t, os.RemoveAll(memory))

@@ -19,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/compat"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -239,10 +240,16 @@ func requireReportKeeps(t *testing.T, dir, class string) {
 	require.Contains(t, string(storedBytes(t, dir, "index.html")), `<header class="`+class+`"`)
 }
 
+// statusesByName also lists each signature of an outcome that stands for a row of findings.
 func statusesByName(s reports.Suite) map[string]reports.Status {
 	statuses := map[string]reports.Status{}
 	for _, o := range s.Outcomes {
 		statuses[o.Name] = o.Status
+		for signature := range strings.FieldsSeq(o.Signatures) {
+			if o.Class == record.FindingsClass {
+				statuses[signature] = o.Status
+			}
+		}
 	}
 	return statuses
 }
@@ -290,9 +297,7 @@ func TestStoredSearches(t *testing.T) {
 			require.NotEmpty(t, l.Findings)
 			require.Subset(t, storedLedger(t, merged).Archive, l.Archive)
 			for signature := range l.Findings {
-				require.True(t, slices.ContainsFunc(whole.Outcomes, func(o reports.Outcome) bool {
-					return o.Status == reports.Failed && slices.Contains(strings.Fields(o.Signatures), signature)
-				}), signature)
+				require.Equal(t, reports.Failed, statusesByName(whole)[signature], signature)
 				require.Contains(t, storedLedger(t, merged).Findings, signature)
 				require.Contains(t, string(storedBytes(t, merged, "search.html")), signature)
 			}

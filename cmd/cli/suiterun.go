@@ -27,7 +27,7 @@ import (
 
 // plan returns the plan of this shard of a suite. all has the test cases of the file.
 func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.Cell) (p record.Plan, err error) {
-	p = record.Plan{Kind: record.Suite, Name: s.Name, Started: time.Now()}
+	p = record.Plan{Kind: record.Suite, Name: s.Name, Started: time.Now(), Partial: f.only != ""}
 	if i, n, err := cmdline.ParseShard(f.shard); err == nil && n > 1 {
 		p.Shard = i
 		p.Shards = n

@@ -58,19 +58,20 @@ func (r row) Advice() string {
 	case r.State == reports.StateFixed, r.State == reports.StateObsolete:
 		return "Nothing to do. If it shows again, the night fails."
 	case r.State == reports.StateAccepted:
-		return "Once it is fixed, settle it as fixed. Until then it fails no night:"
+		return "Nothing to do until it is fixed; then say so. It fails no night:"
 	case r.Settled != "" && (r.HitsTonight > 0 || r.State == reports.StateReturned):
-		return fmt.Sprintf("It was declared %s, but showed again. Fix it, or replace that entry with a ticket.", r.Settled)
+		return fmt.Sprintf("It was declared %s, but showed again. "+
+			"Fix it, or replace that entry of --pass-despite with a ticket.", r.Settled)
 	case r.State == reports.StateReturned:
 		return "It had been closed. Look for a regression, and fix it or give it a ticket."
 	case r.HitsTonight > 0, r.State == reports.StateNew:
 		return "Fix it, or give it a ticket."
 	case r.Blocked != "":
-		return "It cannot close by itself now. Remove what blocks it, or settle it if it is fixed or obsolete."
+		return "It did not show last night, but its repeats are blocked. Remove the cause, or say that it is fixed."
 	case r.NightsLeft == 0 || r.NightsLeft > manyNights:
-		return "It did not show, but may still be there. If it is fixed, settle it; otherwise give it a ticket."
+		return "It did not show last night, and will be slow to close. Say that it is fixed, or give it a ticket."
 	}
-	return "It did not show. Wait for it to close by itself, or settle it if it is fixed."
+	return "It did not show last night. Wait for it to close by itself, or say that it is fixed."
 }
 
 var webAddress = regexp.MustCompile(`https?://[^\s<>"]*[^\s<>".,;)]`)

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -46,7 +47,8 @@ func (m *Memory) takeStock() {
 			m.warn("the evidence of %s is missing from %s", f.Signature, filepath.Join(m.path, evidenceOf(f.Examples()[i])))
 		}
 		for i, s := range f.Sources {
-			f.Sources[i].Unusable = s.Unusable || lost(s.Example) // so that the next hit becomes the example
+			pruned := s.Example.Measured && !m.has(evidenceOf(s.Example), reproducer.File)
+			f.Sources[i].Unusable = s.Unusable || pruned || lost(s.Example) // so that the next hit becomes the example
 		}
 	}
 }

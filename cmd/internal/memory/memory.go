@@ -57,6 +57,8 @@ type state struct {
 	Latest map[string]reports.Suite `json:"latest"`
 	// Sizes has the bytes of each stored run or night, by its directory.
 	Sizes map[string]int64 `json:"sizes"`
+	// Linked says that the links of the stored pages have been repaired.
+	Linked bool `json:"linked,omitempty"`
 }
 
 type finding struct {
@@ -122,6 +124,10 @@ func Open(ctx context.Context, sys record.System, path string, o Options) *Memor
 	}
 	if m.writable() {
 		m.takeStock()
+		if !m.Linked {
+			m.repairEarlierLinks()
+			m.Linked = true
+		}
 		m.completeNights(ctx)
 	}
 	return m
@@ -295,6 +301,11 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 	if !complete {
 		n.Pending = relative(m.path, dir)
 	}
+	if r.Partial {
+		named.Outcomes = slices.Concat(named.Outcomes, m.leftOut(n))
+		n.Status = named.Worst()
+	}
+	m.forgetFailures(n, r.Merged)
 	m.addNight(n, named)
 	m.addFindings(r)
 
@@ -306,17 +317,43 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 	return errors.Join(err, m.prune(), m.publish())
 }
 
-// KeepFailure adds a night that could not start; see [record.NotStarted]. If its job is not known, the name may be the
-// mistake, so any later night replaces it.
+// leftOut returns the outcomes of the job's last night that did not pass, that no row stands for, and whose test cases
+// a night has not run.
+func (m *Memory) leftOut(n night) []reports.Outcome {
+	return slices.DeleteFunc(slices.Clone(m.Latest[n.Name].Outcomes), func(o reports.Outcome) bool {
+		return o.ID == "" || n.Cases[o.Class] != "" || m.hasRow(o)
+	})
+}
+
+// KeepFailure adds a night that could not start; see [record.NotStarted].
 func (m *Memory) KeepFailure(s reports.Suite) error {
 	if !m.writable() {
 		return m.refusal()
 	}
-	if _, known := m.Latest[s.Name]; !known {
-		s.Name = ""
-	}
 	m.addNight(nightOf(s, record.Tally{}), s)
 	return m.publish()
+}
+
+// forgetFailures removes the failures that the next night of their job may never replace. A merge without shards has no
+// name, and the name of a job that has never run may be its mistake. They stay until the morning has shown them.
+func (m *Memory) forgetFailures(n night, merged bool) {
+	const morning = 20 * time.Hour
+	for name, last := range m.Latest {
+		hasRun := func(other night) bool { return other.Name == name && other.Status != reports.Broken }
+		unknown := name == "" || notStarted(last) && !slices.ContainsFunc(m.Nights, hasRun)
+		resumed := name == n.Name && notStarted(last) && last.Started.After(n.Started)
+		if resumed {
+			m.Nights = slices.DeleteFunc(m.Nights, func(other night) bool { return other.Started.Equal(last.Started) })
+		}
+		replaced := resumed || name == "" && merged
+		if shown := n.Started.Sub(last.Started) > morning; replaced || unknown && shown {
+			delete(m.Latest, name)
+		}
+	}
+}
+
+func notStarted(s reports.Suite) bool {
+	return len(s.Outcomes) == 1 && s.Outcomes[0].Part && s.Outcomes[0].Class == record.StartClass
 }
 
 // refusal returns the error of a night that is not added. It is nil for a shard.
@@ -384,7 +421,6 @@ func (m *Memory) addNight(n night, s reports.Suite) {
 		later[other.Name]++
 	}
 
-	delete(m.Latest, "") // a merge without any shard has no name, so no night would follow it
 	if !s.Started.Before(m.Latest[s.Name].Started) {
 		s.Findings = nil
 		s.OtherDirs = nil

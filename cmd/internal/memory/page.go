@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -174,13 +173,11 @@ func (m *Memory) job(s reports.Suite) job {
 // Statuses is [reports.Statuses] for the template.
 func (page) Statuses() []reports.Status { return reports.Statuses() }
 
-// Title returns the name of a job. A merge without shards has none, and nor has a first night that could not start.
-func (j job) Title() string { return cmp.Or(j.Name, "the job") }
+// Title returns the name of a job. A merge without shards has none.
+func (j job) Title() string { return cmp.Or(j.Name, "the merge") }
 
 // NotStarted reports whether its last night could not start.
-func (j job) NotStarted() bool {
-	return len(j.Outcomes) == 1 && j.Outcomes[0].Part && j.Outcomes[0].Class == record.StartClass
-}
+func (j job) NotStarted() bool { return notStarted(j.Suite) }
 
 // Result says how its last night ended, as in "passed".
 func (j job) Result() string {

@@ -49,7 +49,7 @@ func fixed(commit string, signatures ...string) tracking.Ticket {
 
 // top returns the part of the page above the test cases.
 func (n *nightly) top() string {
-	top, _, _ := strings.Cut(n.page(), "Test cases")
+	top, _, _ := strings.Cut(n.page(), "<h2>Test cases")
 	return top
 }
 
@@ -250,12 +250,12 @@ func TestATicketCoversItsRowAndNoMore(t *testing.T) {
 	}
 }
 
-func TestTicketsJoinAndDivideRows(t *testing.T) {
+func TestTicketsDivideARow(t *testing.T) {
 	n := newNightly(t)
 	n.night(bugAB, shows("wire/x"))
 	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a"), ticket("log/b", "wire/x")}
 	for range 2 {
-		require.Equal(t, []string{"accepted log/b wire/x", "fixed log/a"}, rows(n.night(shows("wire/x"))))
+		require.Equal(t, []string{"accepted wire/x", "accepted log/b", "fixed log/a"}, rows(n.night(shows("wire/x"))))
 	}
 }
 
@@ -352,20 +352,30 @@ func TestAnExampleThatCannotBeRunIsReplaced(t *testing.T) {
 
 func TestANightThatCouldNotStart(t *testing.T) {
 	n := newNightly(t)
-	fail := func(name string) {
+	fail := func(name string, age time.Duration) {
 		m := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
 		defer m.Close()
-		require.NoError(t, m.KeepFailure(record.NotStarted(name, time.Now(), errors.New("no flag <time-limt>"))))
+		require.NoError(t, m.KeepFailure(record.NotStarted(name, time.Now().Add(-age), errors.New("no flag <time-limt>"))))
 		require.NotContains(t, n.page(), green)
 		require.Contains(t, n.top(), "could not start")
 		require.Contains(t, n.top(), "no flag &lt;time-limt&gt;")
 	}
 	n.night(valid)
-	fail("mistyped")
+	fail("mistyped", 21*time.Hour)
 	n.night(valid)
 	require.Contains(t, n.page(), green)
 
-	fail("night")
+	fail("", 0)
+	n.night(valid)
+	require.NotContains(t, n.page(), green, "only a merge replaces a merge")
+	n.merge(n.out)
+	require.Contains(t, n.page(), green)
+
+	fail("night", 0)
+	n.resume(valid)
+	require.Contains(t, n.page(), green)
+
+	fail("night", 0)
 	n.series = "another"
 	n.night(valid)
 	require.Contains(t, n.top(), time.Now().UTC().Format(time.DateOnly)+": night could not start")

@@ -59,10 +59,11 @@ func (e End) mustBeReported(role Role) bool {
 }
 
 // harmless reports whether the reason for an unknown verdict casts no doubt on the server. A reproducer's dense faults
-// may make a known bug frequent.
+// may make a known bug frequent, or let it stop a checker.
 func (e End) harmless(role Role) bool {
 	tooLittle := e.Reason == "" || e.Reason == checking.TestedTooLittle || e.Reason == checking.BugMissed
-	return tooLittle || role == Repeat && e.Reason == checking.TooFrequent
+	knownBug := e.Reason == checking.TooFrequent || e.Reason == checking.StoppedAtFinding
+	return tooLittle || role == Repeat && knownBug
 }
 
 // Troubled reports whether a repeat has hung or crashed, or could not be made.

@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -131,7 +132,7 @@ func (p process) agrees() bool {
 // judge compares results with an expectation.
 func (r Results) judge(expect reports.Expectation) End {
 	s := r.Summary
-	end := End{Variant: s.Variant, Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
+	end := End{Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
 	end.Outcome = reports.Outcome{Server: s.Target, Took: s.Duration}
 	end.Status, end.Reason, end.Why = expect.Judge(s, r.Trouble)
 	if end.Status == reports.Unknown {
@@ -227,19 +228,31 @@ func (r Results) outdated(expect reports.Expectation) []string {
 	return warnings
 }
 
-// settingsOf returns the values of [reproducer.LoadFlags] and the profile of the run in a directory, as far as they can
-// be read.
-func settingsOf(dir string, s reports.Summary) (settings map[string]string, profile string) {
+// noteOptions notes what later nights need of the options of the run in a directory, as far as they can be read.
+func (e *End) noteOptions(dir string, s reports.Summary) {
 	text, _ := os.ReadFile(filepath.Join(dir, history.TestFile))
 	test, _ := checking.Decode[history.Test](text)
-	profile = test.Options["profile"]
-	maps.DeleteFunc(test.Options, func(flag, _ string) bool { return !slices.Contains(reproducer.LoadFlags, flag) })
-	if s.Faults == 0 && test.Options != nil { // a repeat would test too little if its nemesis again did nothing
-		test.Options["nemesis"] = "none"
-		delete(test.Options, "hold")
-		delete(test.Options, "rest")
+	options := test.Options
+
+	e.Deployment = strings.TrimSpace(s.Target + " " + s.Variant)
+	for _, flag := range []string{"target", "source", "program", "server-config", "hosts", "attach"} {
+		isBuiltIn := flag == "target" && tracking.TargetOf(options[flag]) == tracking.TargetOf(s.Target)
+		if path, err := filepath.Abs(options[flag]); err == nil && options[flag] != "" && !isBuiltIn {
+			e.Deployment += " " + path
+		}
 	}
-	return test.Options, profile
+	if e.Status != reports.Failed || len(e.Violations) == 0 {
+		return
+	}
+
+	e.Profile = options["profile"]
+	maps.DeleteFunc(options, func(flag, _ string) bool { return !slices.Contains(reproducer.LoadFlags, flag) })
+	if s.Faults == 0 && options != nil { // a repeat would test too little if its nemesis again did nothing
+		options["nemesis"] = "none"
+		delete(options, "hold")
+		delete(options, "rest")
+	}
+	e.Settings = options
 }
 
 // violations returns at least one violation for an invalid run. A checker without signatures stands for its own.
@@ -285,16 +298,17 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 	if e.results != nil {
 		a.Command = cmp.Or(e.results.Summary.Command, a.Command)
 		end.Outdated = e.results.outdated(p.expectation(a))
+		end.noteOptions(filepath.Join(root, a.Dir), e.results.Summary)
+		if a.Role == Replay && end.Status == reports.Broken && e.results.Summary.OK == 0 {
+			end.Exits = "" // shrinking has removed a setting without which the server does not start
+		}
 	}
 	if e.results != nil && end.Status != reports.Broken && e.results.Trouble == "" {
 		end.seek(a, e.results.Summary)
 		end.count(a, e.results.Summary)
 	}
-	if dir := filepath.Join(root, a.Dir); end.Status == reports.Failed && len(end.Violations) > 0 {
-		end.Settings, end.Profile = settingsOf(dir, e.results.Summary)
-		if !p.expectation(a).AllowsViolation() {
-			end.excuse(ctx, sys, dir, e.results.Trouble)
-		}
+	if end.Status == reports.Failed && len(end.Violations) > 0 && !p.expectation(a).AllowsViolation() {
+		end.excuse(ctx, sys, filepath.Join(root, a.Dir), e.results.Trouble)
 	}
 
 	ignored := history.KnownBug{Signatures: a.Ignored}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/foreign"
@@ -25,7 +26,7 @@ func (n *night) add(j Job, a Attempt) {
 	e := a.End
 	run := tracking.Run{
 		Started: a.Started, Server: e.Server, Judged: e.Status == reports.Passed || len(e.Violations) > 0,
-		Source: a.Source, Of: a.Example,
+		Source: a.Source, Of: a.Example, Unacceptable: e.Status == reports.Failed && e.Excused == nil,
 	}
 	run.Example = tracking.Example{
 		ID: fmt.Sprintf("%s-%d", a.Started.UTC().Format("20060102T150405.000000"), a.Number), Dir: a.Dir,
@@ -52,7 +53,7 @@ func (n *night) add(j Job, a Attempt) {
 	case OfCase, OfSearch:
 		n.caveats.add(*e)
 		run.Profile = e.Profile
-		run.Deployment = strings.TrimSpace(e.Server + " " + e.Variant)
+		run.Deployment = e.Deployment
 	}
 	n.runs = append(n.runs, run)
 }
@@ -68,7 +69,8 @@ func describeRepeat(run *tracking.Run, a Attempt) {
 // Obstacle says why a repeat that is neither clean nor a hit proves nothing. It is empty if it was interrupted.
 func (e End) Obstacle() string {
 	const maxObstacle = 300
-	why := e.Why // of an unknown run, it says more, such as which step did not act
+	// That of an unknown run says more, such as which step did not act. But a repeat cannot be given more load.
+	why := strings.TrimSuffix(e.Why, ". Remedy: "+checking.TestedTooLittle.Remedy())
 	if e.Status != reports.Unknown {
 		why = cmp.Or(e.Blind, why)
 	}
@@ -110,6 +112,8 @@ func (n *night) track(r Record, result *Result) {
 		}
 	}
 	slices.Sort(tonight.Jobs)
+	result.Partial = slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Partial })
+	result.Merged = r.Merged
 	result.Series = strings.Join(tonight.Jobs, "+")
 
 	result.Tracked = tonight.Track()

@@ -89,6 +89,8 @@ type Plan struct {
 	Tested Identity `json:"tested,omitempty"`
 	// Cases are the test cases of this shard. A search has one, which stands for all its runs.
 	Cases []reports.Outcome `json:"cases"`
+	// Partial says that the user has chosen only some test cases of the suite.
+	Partial bool `json:"partial,omitempty"`
 	// Earlier names the directories of the searches that this one follows. Foreign names all others that were there
 	// before it. Neither count.
 	Earlier []string `json:"earlier,omitempty"`
@@ -168,8 +170,8 @@ type End struct {
 	// Outcome has all that the outputs show of the run; see [Attempt.outcome]. It has the Name and the Class of a test
 	// case only if the attempt is [Unplanned].
 	reports.Outcome
-	// Variant is that of [reports.Summary].
-	Variant string `json:"variant,omitempty"`
+	// Deployment identifies the server with its options and the paths of its files.
+	Deployment string `json:"deployment,omitempty"`
 	// Violations begin with one of the checker that first had evidence.
 	Violations []Violation `json:"violations,omitempty"`
 	// Exits describes the servers that exited by themselves, with their last lines.

@@ -18,6 +18,8 @@ type Result struct {
 	reports.Suite
 	// Night identifies the set of jobs, and Series names them as a memory does.
 	Night, Series string
+	// Partial and Merged are those of its plans and its record.
+	Partial, Merged bool
 	// Tracked has the findings as a memory keeps them.
 	Tracked []tracking.Finding
 	// Searched has the findings of searches and repeats.

@@ -48,6 +48,8 @@ type Finding struct {
 	Recovered  bool `json:"-"`
 	// Refuted has the claims of tickets despite which it has shown. They do not settle it again.
 	Refuted []string `json:"refuted,omitempty"`
+	// FixedIn has the releases in which it was declared fixed, if any.
+	FixedIn []string `json:"fixed_in,omitempty"`
 	// Watched counts the nights since it was declared fixed.
 	Watched int `json:"watched,omitempty"`
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -46,6 +47,8 @@ type Run struct {
 	Server, Deployment string
 	// Violations are the unexpected ones, accepted or not.
 	Violations []Violation
+	// Unacceptable says that no ticket can let it pass, as if its test case forbids a signature.
+	Unacceptable bool
 	// Judged says that it has passed or has a violation.
 	Judged bool
 	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
@@ -180,9 +183,15 @@ func (n *Night) update(r row, hits []*Run) {
 // reopen lets a row that had ended begin again, if it has shown where no ticket expects it. Only reproducers stay.
 func (n *Night) reopen(r row, fresh []*Run) {
 	leader := r[0]
-	t, _ := n.ticketOfRow(r)
-	beforeTheFix := leader.State == reports.StateFixed && t.Settles != "" && !n.anyUnaccepted(r, fresh)
-	if !leader.Ended() || len(fresh) == 0 || beforeTheFix {
+	later := slices.DeleteFunc(slices.Clone(fresh), func(run *Run) bool { return run.Started.Before(leader.Night) })
+	if !leader.Ended() || len(later) == 0 {
+		return
+	}
+	if leader.State == reports.StateFixed && allBefore(leader.FixedIn, later) {
+		if n.anyUnaccepted(r, later) { // the claim may hold, but this job does not pass despite the bug
+			leader.State = reports.StateOngoing
+			leader.Settled = ""
+		}
 		return
 	}
 
@@ -200,17 +209,25 @@ func (n *Night) reopen(r row, fresh []*Run) {
 			}
 		}
 	}
-	leader.Sources = slices.DeleteFunc(leader.Sources, func(s Source) bool { return !s.Example.Measured })
+	leader.Sources = slices.DeleteFunc(leader.Sources, func(s Source) bool { return !s.Example.Measured || s.Unusable })
 	for i := range leader.Sources {
 		leader.Sources[i].forgetCleanRepeats()
 	}
+}
+
+// allBefore reports whether some runs all have releases that lack a fix.
+func allBefore(fixed []string, runs []*Run) bool {
+	return len(fixed) > 0 && !slices.ContainsFunc(runs, func(run *Run) bool {
+		_, affected := history.KnownBug{Fixed: fixed}.For(history.Test{Target: run.Server})
+		return !affected
+	})
 }
 
 // anyUnaccepted reports whether the job does not pass despite some violation of a row.
 func (n *Night) anyUnaccepted(r row, hits []*Run) bool {
 	return slices.ContainsFunc(hits, func(run *Run) bool {
 		return slices.ContainsFunc(run.Violations, func(v Violation) bool {
-			return r.has(v.Signature) && n.Reason(run.Server, v, run.Violations) == ""
+			return r.has(v.Signature) && (run.Unacceptable || n.Reason(run.Server, v, run.Violations) == "")
 		})
 	})
 }
@@ -303,19 +320,26 @@ func (n *Night) applyTicket(r row, hits, fresh []*Run) {
 
 	claims := t.claims(leader.Refuted)
 	switch {
-	case claims && n.anyUnaccepted(r, fresh):
+	case claims && len(fresh) > 0 && !allBefore(t.Fixed, fresh):
 		leader.State = reports.StateReturned
 		leader.Informed = n.Jobs
 		leader.Refuted = append(slices.Clip(leader.Refuted), t.Claim)
 		leader.Settled = t.Claim
-	case claims && (leader.State != t.Settles || leader.Settled != t.Claim):
+	case claims && !n.anyUnaccepted(r, fresh) && (leader.State != t.Settles || leader.Settled != t.Claim):
 		leader.State = t.Settles
 		leader.Settled = t.Claim
+		leader.FixedIn = t.Fixed
 		leader.Watched = 0
 	case ok && t.Settles == "" && !n.anyUnaccepted(r, hits) && n.acceptsAll(r):
 		leader.Accepted = t.About
+		if leader.State == reports.StateFixed { // the ticket has replaced the claim
+			leader.State = reports.StateOngoing
+			leader.Settled = ""
+		}
 	}
-	if leader.State == reports.StateFixed && (!leader.Foreign || len(leader.Sources) == 0) {
+
+	ownNight := func(s Source) bool { return s.Job == "" || slices.Contains(n.Jobs, s.Job) }
+	if leader.State == reports.StateFixed && (len(leader.Sources) == 0 || slices.ContainsFunc(leader.Sources, ownNight)) {
 		leader.Watched++
 	}
 }

@@ -103,7 +103,6 @@ func (s *Source) addHit(run *Run, r row) {
 	s.Hit = true
 	s.Server = run.Server
 	s.CleanOn = ""
-	s.Untested = 0
 	if run.Kind == Planned {
 		s.Deployment = run.Deployment
 	}
@@ -129,7 +128,6 @@ func (all *sources) addRun(s *Source, run *Run, hit bool) {
 
 func (all *sources) addRepeat(s *Source, run *Run, hit bool) {
 	s.Job = cmp.Or(s.Job, run.Job)
-	s.Untested = 0
 	s.Unusable = false
 	s.Troubled = s.Troubled || run.Troubled
 	clean := slices.Contains(run.Lacks, s.Example.Signature) && !all.row.showsIn(run)
@@ -209,6 +207,8 @@ func (n *Night) addObstacles(s *Source, r row) {
 	}
 	if untested {
 		s.Untested++
+	} else if s.Due && slices.ContainsFunc(n.Runs, func(run Run) bool { return TargetOf(run.Server) == r[0].Target }) {
+		s.Untested = 0
 	}
 }
 

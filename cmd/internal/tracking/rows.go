@@ -11,7 +11,7 @@ import (
 //
 // One bug gives a checker several anomalies, and each run has only some. So a new signature joins for good the row with
 // which the same checker first found it. One bug can also show in several checkers, but so can two bugs. So new rows of
-// different checkers are one only until a planned run has the later one alone. Tickets override both rules.
+// different checkers are one only until a planned run has the later one alone. Different tickets divide a row.
 
 // A row is the findings of one bug. The first is its leader.
 type row []*Finding
@@ -80,7 +80,7 @@ func (r row) mirror() {
 func (f *Finding) lead(old []Source) {
 	f.With = ""
 	f.Sources = nil
-	if f.Hits == 0 { // tonight's runs supply them
+	if f.State == "" { // tonight's runs supply them
 		return
 	}
 
@@ -91,7 +91,7 @@ func (f *Finding) lead(old []Source) {
 			continue
 		}
 		s.Signatures = []string{f.Signature}
-		s.Hits = min(f.Hits, max(s.Hits, 1))
+		s.Hits = max(min(f.Hits, s.Hits), 1)
 		s.Runs = max(s.Runs, s.Hits)
 		s.Clean = 0
 		s.choose(f.Example)
@@ -119,7 +119,7 @@ func (r row) absorb(other row) row {
 }
 
 // group returns the rows after the night. found has a finding for each of its signatures.
-func (n *Night) group(rows []row, found []Finding) []row {
+func (n *Night) group(rows []row, found []Finding) (parts []row) {
 	for _, f := range found {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r[0].Target == f.Target && r.has(f.Signature) }) {
 			rows = append(rows, row{&f})
@@ -128,11 +128,10 @@ func (n *Night) group(rows []row, found []Finding) []row {
 	rows = join(rows, n.sameChecker)
 	rows = join(rows, n.sameRuns)
 
-	var parts []row
 	for _, r := range rows {
 		parts = append(parts, n.split(r)...)
 	}
-	return join(parts, n.sameTicket)
+	return parts
 }
 
 // join lets each row join the first other row of its target that it belongs to. Later rows go first.
@@ -176,14 +175,6 @@ func (r row) showsIn(run *Run) bool {
 	return slices.ContainsFunc(run.Violations, func(v Violation) bool { return r.has(v.Signature) })
 }
 
-// sameTicket reports whether one ticket lists signatures of two rows, and the second is no closer to its end.
-func (n *Night) sameTicket(r, to row) bool {
-	t, ok := n.ticketOfRow(r)
-	listed := func(f *Finding) bool { return t.lists(f.Target, f.Signature) }
-	keepsHistory := r.isNew() || !to.isNew() && (r[0].Ended() || !to[0].Ended())
-	return ok && keepsHistory && slices.ContainsFunc(to, listed)
-}
-
 // ticketOfRow returns the ticket of the first finding that has one.
 func (n *Night) ticketOfRow(r row) (Ticket, bool) {
 	for _, f := range r {
@@ -208,6 +199,7 @@ func (n *Night) split(r row) (parts []row) {
 			f.lead(r[0].Sources)
 			f.Informed = r[0].Informed
 			f.Refuted = r[0].Refuted
+			f.FixedIn = r[0].FixedIn
 			f.Unreported = r[0].Unreported && f.HitsTonight > 0
 		}
 		labels[label] = len(parts)
@@ -247,7 +239,13 @@ func (n *Night) label(r row, f *Finding) string {
 	if t, ok := n.ticketOfRow(related); ok && t.Whole && !n.anyUnaccepted(row{f}, n.showing[f.Key()]) {
 		return "ticket " + t.About
 	}
-	if t, _ := n.ticketOfRow(r); t.Settles != "" { // this hides nothing, because any hit then fails the night
+
+	// A claim covers the rest of its row, which hides nothing once a night has failed for that: any hit fails again.
+	t, _ := n.ticketOfRow(r)
+	_, sameChecker := n.ticketOfRow(related)
+	reported := f.State != "" && !r[0].Unreported
+	failsBeforeTheFix := t.Tolerates() && n.anyUnaccepted(row{f}, n.showing[f.Key()])
+	if t.Settles != "" && (reported || sameChecker) && !failsBeforeTheFix {
 		return "ticket " + t.About
 	}
 	return ""

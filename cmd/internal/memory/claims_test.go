@@ -1,0 +1,176 @@
+package memory
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/cmd/internal/repeats"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+func at(server string, signatures ...string) recordtest.Run {
+	return recordtest.Run{Server: server, Signatures: signatures}
+}
+
+func inVersion(v string, signatures ...string) tracking.Ticket {
+	t := fixed(v, signatures...)
+	t.Fixed = []string{v}
+	return t
+}
+
+func TestAReturnReplacesAPrunedReproducer(t *testing.T) {
+	n := newNightly(t)
+	n.Limit = 1
+	n.shrinker = recordtest.Shrinker()
+	n.repeat = &bugA
+	n.night(bugA)
+	n.repeat = &valid
+	n.night(valid)
+	n.repeat = &bugA
+	r := n.night(bugA)
+	f := r.Findings[0]
+	require.Contains(t, n.top(), ">Report</a>")
+	require.DirExists(t, filepath.Join(n.out, f.Dir))
+	n.repeat = &valid
+	for range 10 {
+		r = n.night(valid)
+	}
+	require.Empty(t, r.Findings)
+}
+
+func TestAnEarlierReleaseRefutesNoFix(t *testing.T) {
+	n := newNightly(t)
+	n.night(at("raft@v1.1.0", "log/a", "log/b"))
+	n.tickets = []tracking.Ticket{inVersion("v1.2.0", "log/a")}
+	n.night(at("raft@v1.1.0", "log/a", "log/b"))
+	r := n.night(at("raft@v1.1.0", "log/b"))
+	require.Equal(t, []string{"ongoing log/b", "fixed log/a"}, rows(r))
+	require.NotContains(t, n.top(), "declared fixed in v1.2.0, but showed again")
+	n.tickets = []tracking.Ticket{inVersion("v1.2.0", "log/a", "log/b")}
+	for range 3 {
+		r = n.night(at("raft@v1.1.0", "log/b"), at("raft@v1.2.0"))
+	}
+	require.Equal(t, []string{"fixed log/b", "fixed log/a"}, rows(r))
+}
+
+func TestAJobWithoutTheTicketsRefutesNoFix(t *testing.T) {
+	n := newNightly(t)
+	tickets := []tracking.Ticket{inVersion("v1.2.0", "log/a")}
+	n.tickets = tickets
+	n.night(at("raft@v1.1.0", "log/a"))
+	n.tickets = nil
+	n.series = "other"
+	n.night(at("raft@v1.1.0", "log/a"))
+	n.tickets = tickets
+	n.series = ""
+	var r record.Result
+	for range 3 {
+		r = n.night(at("raft@v1.1.0", "log/a"))
+	}
+	require.Equal(t, []string{"fixed log/a"}, rows(r))
+}
+
+func TestAFindingThatLeavesItsRowKeepsASource(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugAB)
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a", "log/b")}
+	n.night(valid)
+	n.night(bugA)
+	n.tickets = accepting("log/a")
+	n.night(valid)
+	require.NotContains(t, n.page(), "no job has tested")
+}
+
+func TestATicketReplacesAFix(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugA)
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a")}
+	n.night(valid)
+	n.tickets = []tracking.Ticket{ticket("log/a")}
+	require.Equal(t, []string{"accepted log/a"}, rows(n.night(valid)))
+}
+
+func TestATargetThatAnotherJobTestsIsNotObsolete(t *testing.T) {
+	n := newNightly(t)
+	n.series = "renamed-away"
+	n.night(bugA)
+	m := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
+	delete(m.Latest, "renamed-away") // as after eight days
+	require.NoError(t, errors.Join(m.publish(), m.Close()))
+	for range 7 {
+		n.series, n.repeat, n.planErr = "raft", nil, nil // no time for repeats
+		n.night(valid)
+		n.series, n.repeat, n.planErr = "etcd", &valid, repeats.ErrNoTarget
+		n.night(at("etcd"))
+	}
+	require.NotContains(t, n.page(), "no job has tested raft")
+}
+
+func TestOtherJobsDoNotShortenTheRepeatsOfAFix(t *testing.T) {
+	n := newNightly(t)
+	n.series = "a"
+	n.night(bugA)
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a")}
+	n.repeat = &valid
+	nights := 0
+	for range 7 {
+		n.series = "a"
+		n.night(valid)
+		if len(n.tries) > 0 {
+			nights++
+		}
+		n.series = "b"
+		n.night(valid)
+	}
+	require.Equal(t, 7, nights)
+}
+
+func TestATicketHidesNothingOfAKilledNight(t *testing.T) {
+	n := newNightly(t)
+	n.night(shows("log/a"))
+	n.killed = true
+	n.night(valid, shows("log/a", "log/b"))
+	n.killed = false
+	n.tickets = accepting("log/a") // covers exactly log/a
+	r := n.night(valid)
+	require.Equal(t, reports.Failed, r.Worst(), morning(r))
+}
+
+func TestAFixHidesNothingOfAKilledNight(t *testing.T) {
+	n := newNightly(t)
+	n.killed = true
+	n.night(valid, shows("log/a", "wire/x"))
+	n.killed = false
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a")}
+	r := n.night(valid)
+	require.Equal(t, reports.Failed, r.Worst(), morning(r))
+	require.NotContains(t, n.page(), green)
+}
+
+func TestAFixDoesNotCoverANewCrash(t *testing.T) {
+	n := newNightly(t)
+	n.tickets = []tracking.Ticket{inVersion("v1.2.0", "log/a")}
+	r := n.night(at("raft@v1.1.0", "log/a", "log/panic/f"))
+	require.Equal(t, []string{"new log/panic/f", "fixed log/a"}, rows(r))
+}
+
+func TestANightWithSomeTestCasesKeepsTheFailuresOfOthers(t *testing.T) {
+	m := Open(t.Context(), record.Machine{}, t.TempDir(), Options{Limit: 1 << 20})
+	defer m.Close()
+	night := func(partial bool, class string, status reports.Status) string {
+		r := record.Result{Partial: partial, Series: "night"}
+		r.Suite = reports.Suite{Started: time.Now(), Done: true, Outcomes: []reports.Outcome{{ID: class, Class: class, Status: status}}}
+		require.NoError(t, m.Keep(t.TempDir(), r, true))
+		return (&nightly{T: t, path: m.path}).page()
+	}
+	night(false, "control", reports.Failed)
+	require.NotContains(t, night(true, "default", reports.Passed), green)
+	require.Contains(t, night(true, "control", reports.Passed), green)
+}

@@ -1,0 +1,35 @@
+package record
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+func TestADeploymentHasThePathsOfItsServer(t *testing.T) {
+	deployment := func(server, options string) string {
+		dir := t.TempDir()
+		require.NoError(t, os.WriteFile(filepath.Join(dir, history.TestFile), []byte(`{"options": `+options+`}`), 0o644))
+		var e End
+		e.noteOptions(dir, reports.Summary{Target: server})
+		return e.Deployment
+	}
+	require.Equal(t, deployment("etcd@v3.7.5", `{"target": "etcd"}`), deployment("etcd@v3.7.5", `{"target": "etcd@v3.7.5"}`))
+	require.NotEqual(t, deployment("store", `{"target": "store.yaml"}`), deployment("store", `{"target": "next/store.yaml"}`))
+	require.NotEqual(t, deployment("etcd", `{"program": "a"}`), deployment("etcd", `{"program": "b"}`))
+}
+
+func TestATryWhoseServerRefusesItsSettingsIsNoExit(t *testing.T) {
+	results := Results{Trouble: "the cluster does not serve", Summary: reports.Summary{Exits: []liveness.Exit{{Node: "n1"}}}}
+	plan := Plan{Cases: []reports.Outcome{{Expect: "valid"}}}
+	for role, listed := range map[Role]bool{Replay: false, Repeat: true, OfCase: true} {
+		a := plan.conclude(t.Context(), Machine{}, t.TempDir(), Attempt{Role: role}, evidence{results: &results}, nil)
+		require.Equal(t, listed, a.End.Exits != "", role)
+	}
+}
