@@ -54,7 +54,7 @@ func TestTenNights(t *testing.T) {
 		for _, f := range s.Findings {
 			require.FileExists(t, filepath.Join(out, f.Dir, reports.HTMLFile))
 		}
-		if _, err := os.Stat(recordedNight(i)); err != nil && *recordNights {
+		if _, err := os.Stat(recordedNight(i)); err != nil && *recordNights && !n.unrecorded {
 			recordNight(t, out, dir, recordedNight(i))
 		}
 	}

@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"regexp"
-	"html"
 	"fmt"
+	"html"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -34,6 +34,8 @@ type playedNight struct {
 	broken, lostCache bool
 	// suite and tickets name the files of the job. The default suite tests the store.
 	suite, tickets string
+	// unrecorded says that its repeats are of runs that the recorded nights do not have.
+	unrecorded bool
 	// inREADME says that the README has a picture of this morning.
 	inREADME bool
 
@@ -73,11 +75,12 @@ var tenNights = []playedNight{
 	{
 		about: "both are declared fixed", cases: "ok ok", repeats: "ok ok ok ok ok ok ok ok ok ok", tickets: "fixed.yaml",
 		code: child.Valid, first: reports.StateFixed, second: reports.StateFixed, clean: 5, says: "no open findings",
+		unrecorded: true,
 	},
 	{
 		about: "a repeat shows the second", cases: "ok ok", repeats: "ok phantom phantom phantom phantom", tickets: "fixed.yaml",
 		code: child.Invalid, first: reports.StateFixed, second: reports.StateReturned, clean: 5,
-		says: "It was declared fixed in 77e01b2, but showed again",
+		says: "It was declared fixed in 77e01b2, but showed again", unrecorded: true,
 	},
 	{
 		about: "the cache is lost", lostCache: true, cases: "ok phantom", repeats: "phantom phantom phantom",
@@ -144,6 +147,9 @@ func TestTenRecordedNights(t *testing.T) {
 	t.Parallel()
 	memory := t.TempDir()
 	for i, n := range tenNights {
+		if n.unrecorded {
+			continue
+		}
 		t.Log("night", i+1, n.about)
 		out := t.TempDir()
 		args := []string{"merge", "--memory", memory, out, recordedNight(i)}
