@@ -128,6 +128,12 @@ func TestEnvironmentPodman(t *testing.T) {
 	).startService("unix", socket, "podman", "--root", t.TempDir(), "--runroot", "/run/storage",
 		"--storage-driver", "overlay", "--storage-opt", "overlay.skip_mount_home=true",
 		"system", "service", "--time", "0", "unix://"+socket)
+	tryEngine(i)
+}
+
+// tryEngine tests etcd on the engine of an installation: under faults, from a registry, and with a killed controller.
+func tryEngine(i installation) {
+	t := i.t
 	resources := func() string {
 		return i.tool("sh", "-ec", "docker ps -aq; docker volume ls -q; docker network ls -q")
 	}

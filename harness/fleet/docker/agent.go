@@ -126,7 +126,12 @@ func (a *agent) lastOutput() string {
 // confine gives a container only the privileges that its agent needs for the fleet's capabilities.
 func (f *Fleet) confine(h *container.HostConfig) {
 	h.CapDrop, h.CapAdd = []string{"ALL"}, slices.Clone(userCapabilities)
-	h.SecurityOpt = []string{"no-new-privileges"}
+	// With this option, crun stacks two AppArmor profiles, and Podman's rule for signals within a container no longer
+	// matches. The agent sets the flag for its server in any case.
+	h.SecurityOpt = nil
+	if !f.engine.podman {
+		h.SecurityOpt = []string{"no-new-privileges"}
+	}
 	h.ReadonlyRootfs = true
 	h.Tmpfs = map[string]string{"/tmp": "size=64m"}
 	h.LogConfig = container.LogConfig{Type: "none"} // the output is the agent's protocol

@@ -23,12 +23,14 @@ type Engine struct {
 	client      client.APIClient
 	info        system.Info
 	api         string
+	podman      bool
 	controller  controller
 	newProvider func() (*testcontainers.DockerProvider, error) // memoized
 }
 
-// connectTimeout limits the wait for an engine's first answer.
-const connectTimeout = 5 * time.Second
+// connectTimeout limits the wait for an engine's first answer. Docker Desktop sleeps when it is idle, and needs up to
+// ten seconds to wake.
+const connectTimeout = 30 * time.Second
 
 // Connect finds the engine: by DOCKER_HOST, the Docker context, or the usual sockets. If an engine does not answer in
 // time, the error wraps [context.DeadlineExceeded].
@@ -87,6 +89,10 @@ func (e *Engine) look(ctx context.Context) error {
 	if e.info, err = e.client.Info(ctx); err != nil {
 		return err
 	}
+	version, _ := e.client.ServerVersion(ctx) // without an answer, it counts as Docker
+	isPodman := func(c types.ComponentVersion) bool { return c.Name == "Podman Engine" }
+	e.podman = slices.ContainsFunc(version.Components, isPodman)
+
 	mounts, _ := os.ReadFile("/proc/self/mountinfo") // a system without it has no containers
 	return e.findController(ctx, mounts)
 }
@@ -104,12 +110,6 @@ func (e *Engine) Arch() string {
 	default:
 		return a
 	}
-}
-
-// isPodman reports whether the engine is known to be Podman.
-func (e *Engine) isPodman(ctx context.Context) bool {
-	v, _ := e.client.ServerVersion(ctx) // without an answer it is not known
-	return slices.ContainsFunc(v.Components, func(c types.ComponentVersion) bool { return c.Name == "Podman Engine" })
 }
 
 // direct reports whether the addresses of containers can be reached from here. If not, ports are forwarded.

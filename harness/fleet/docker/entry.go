@@ -191,14 +191,15 @@ func (o *options) Open(ctx context.Context, c provider.Config) (_ node.Fleet, _ 
 	if err != nil {
 		return nil, nil, err
 	}
-	if f.Agent, err = agentImage(ctx, engine, c, images[c.Version].ref); err != nil {
+	if f.Agent, err = engine.OwnImage(ctx, c.Sunder, c.Say); err != nil {
 		return nil, nil, err
 	}
-	f.Image, f.noTap = cmp.Or(images[c.Version].ref, f.Agent), o.noTap
-	switch {
-	case c.Target.Installed:
-		f.Image = f.Agent // it has both sunder and the server
-	case c.Target.Self:
+	if f.Image, err = nodeImage(ctx, engine, c, images[c.Version].ref); err != nil {
+		return nil, nil, err
+	}
+	f.Image = cmp.Or(f.Image, f.Agent)
+	f.noTap = o.noTap
+	if c.Target.Self && !c.Target.Installed {
 		f.Program = agentProgram
 	}
 	for _, version := range c.OtherVersions {
@@ -283,24 +284,18 @@ func (o *options) offer(
 	return limits, nil
 }
 
-// agentImage returns the image with sunder, for agents and companions. If sunder launches an installed server, the
-// image also has that server, from the image base or else from this machine.
-func agentImage(ctx context.Context, engine *Engine, c provider.Config, base string) (string, error) {
-	if !c.Target.Installed {
-		return engine.OwnImage(ctx, c.Sunder, c.Say)
+// nodeImage returns the image of the nodes: the server's, or else one of an installed server's files. It is empty if
+// the server is sunder itself. The nodes get sunder from a volume, so no image has to be built on another.
+func nodeImage(ctx context.Context, engine *Engine, c provider.Config, ofServer string) (string, error) {
+	switch {
+	case !c.Target.Installed:
+		return ofServer, nil
+	case ofServer != "":
+		return ofServer, needImage(ctx, engine, ofServer, c.Say)
 	}
-	if base != "" {
-		if err := needImage(ctx, engine, base, c.Say); err != nil {
-			return "", err
-		}
-	} else {
-		files, err := c.Target.Files()
-		if err != nil {
-			return "", fmt.Errorf("%w; or pass --image with an image that contains it", err)
-		}
-		if base, err = engine.filesImage(ctx, files, c.Say); err != nil {
-			return "", err
-		}
+	files, err := c.Target.Files()
+	if err != nil {
+		return "", fmt.Errorf("%w; or pass --image with an image that contains it", err)
 	}
-	return engine.withSelf(ctx, base, c.Say)
+	return engine.filesImage(ctx, files, c.Say)
 }

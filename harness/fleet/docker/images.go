@@ -61,16 +61,28 @@ func (e *Engine) HasImage(ctx context.Context, ref string) (id string, ok bool, 
 // readProgress reads an engine's stream of status messages, which also carries errors.
 func readProgress(stream io.Reader, progress func(string)) error {
 	for d := json.NewDecoder(stream); ; {
-		var m struct{ Status, ID, Progress, Error string }
+		var m struct {
+			Status, ID     string
+			ProgressDetail struct{ Current, Total int64 }
+			ErrorDetail    *struct{ Message string }
+			Error          string // Podman may send only this, which Docker has deprecated
+		}
 		switch err := d.Decode(&m); {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
+		case m.ErrorDetail != nil:
+			return errors.New(cmp.Or(m.ErrorDetail.Message, m.Error, "the engine reported an error without a message"))
 		case m.Error != "":
 			return errors.New(m.Error)
 		}
-		progress(strings.TrimSpace(m.ID + " " + m.Status + " " + m.Progress))
+
+		line := strings.TrimSpace(m.ID + " " + m.Status)
+		if done := m.ProgressDetail; done.Total > 0 {
+			line += fmt.Sprintf(" %d %%", 100*done.Current/done.Total)
+		}
+		progress(line)
 	}
 }
 
@@ -121,14 +133,14 @@ func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) 
 		return nil, err
 	}
 	var errs []error
-	slices.SortStableFunc(list, func(a, b Image) int { // base images come last
+	slices.SortStableFunc(list, func(a, b Image) int { // earlier releases built images on those of files
 		return cmp.Compare(rank(a.Ref), rank(b.Ref))
 	})
 	for _, i := range list {
 		switch kind := rank(i.Ref); {
 		case kind == notOwn || strings.HasPrefix(i.Ref, ownImages+digest):
 			continue
-		case kind == ofFiles && time.Since(i.Made) < fresh: // another one may be about to be made from it
+		case kind == ofFiles && time.Since(i.Made) < fresh: // a run may be about to use it
 			continue
 		}
 		// Without force, the engine keeps an image that a container uses.
@@ -163,8 +175,7 @@ const (
 	notOwn
 )
 
-// fresh is the minimum age for removing an image of files. A younger one may be about to become the base of another
-// image.
+// fresh is the minimum age for removing an image of files. A run may be about to use a younger one.
 const fresh = time.Hour
 
 func rank(ref string) int {

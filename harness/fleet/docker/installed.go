@@ -2,7 +2,6 @@ package docker
 
 import (
 	"archive/tar"
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -12,8 +11,6 @@ import (
 	"path"
 	"runtime"
 	"strings"
-
-	"github.com/docker/docker/api/types/build"
 
 	"github.com/sunder-dev/sunder/harness/programs"
 )
@@ -128,60 +125,4 @@ func writeFile(t *tar.Writer, p string, directory func(string) error) error {
 	}
 	_, err = io.Copy(t, f)
 	return err
-}
-
-// withSelf returns an image that adds this build of sunder, at [agentProgram], to a base image. If it has to build the
-// image, it writes a message to say.
-func (e *Engine) withSelf(ctx context.Context, base string, say io.Writer) (ref string, err error) {
-	program, digest, done, err := e.self(ctx)
-	if err != nil {
-		return "", err
-	}
-	defer done()
-	id, ok, err := e.HasImage(ctx, base)
-	switch {
-	case err != nil:
-		return "", err
-	case !ok:
-		return "", fmt.Errorf("image %s does not exist", base)
-	}
-	of := sha256.Sum256([]byte(id))
-	ref = ownImages + digest + "-" + hex.EncodeToString(of[:])[:12]
-	if _, ok, err := e.HasImage(ctx, ref); ok || err != nil {
-		return ref, err
-	}
-	fmt.Fprintf(say, "making image %s of %s and this program\n", ref, base)
-	content, err := os.ReadFile(program)
-	if err != nil {
-		return "", err
-	}
-	var files bytes.Buffer
-	t := tar.NewWriter(&files)
-	for name, text := range map[string][]byte{
-		"Dockerfile": fmt.Appendf(nil, "FROM %s\nCOPY sunder %s\nENTRYPOINT [%q]\nLABEL %s=%q\n",
-			base, agentProgram, agentProgram, labelImage, "sunder and "+base),
-		"sunder": content,
-	} {
-		header := &tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o755, Size: int64(len(text))}
-		if err := t.WriteHeader(header); err != nil {
-			return "", err
-		}
-		if _, err := t.Write(text); err != nil {
-			return "", err
-		}
-	}
-	if err := t.Close(); err != nil {
-		return "", err
-	}
-	answer, err := e.client.ImageBuild(ctx, &files, build.ImageBuildOptions{
-		Tags: []string{ref}, Remove: true, ForceRemove: true,
-	})
-	if err != nil {
-		return "", fmt.Errorf("make image %s: %w", ref, err)
-	}
-	defer answer.Body.Close()
-	if err := readProgress(answer.Body, func(string) {}); err != nil {
-		return "", fmt.Errorf("make image %s: %w", ref, err)
-	}
-	return ref, nil
 }

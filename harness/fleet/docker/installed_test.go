@@ -9,10 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// A host program runs in an image that has only its dependencies and this build of sunder.
+// A host program runs in an image that has only its dependencies. sunder comes from a volume.
 func TestHostProgramInAnImage(t *testing.T) {
 	e := anEngine(t)
 	defer e.Close()
@@ -21,27 +22,22 @@ func TestHostProgramInAnImage(t *testing.T) {
 	var said strings.Builder
 	files, err := e.filesImage(t.Context(), []string{ls}, &said)
 	require.NoError(t, err)
-	both, err := e.withSelf(t.Context(), files, &said)
+	own, err := ownImage()
 	require.NoError(t, err)
-	f := planned(t, Config{Agent: both, Image: both})
-	require.Equal(t, agentProgram+"\n", outputOf(t, f, node.Spec{Command: []string{ls, agentProgram}}))
+	f := planned(t, Config{Agent: own, Image: files})
+	require.Equal(t, nodeagent.Program+"\n", outputOf(t, f, node.Spec{Command: []string{ls, nodeagent.Program}}))
 
 	said.Reset()
 	again, err := e.filesImage(t.Context(), []string{ls}, &said)
 	require.NoError(t, err)
 	require.Equal(t, files, again)
-	again, err = e.withSelf(t.Context(), files, &said)
-	require.NoError(t, err)
-	require.Equal(t, both, again)
 	require.Empty(t, said.String(), "it is not made twice")
 
 	removed, err := e.cleanImages(t.Context())
 	require.NoError(t, err)
-	require.NotContains(t, removed, both, "it is of this sunder")
+	require.NotContains(t, removed, own, "it is of this sunder")
 	require.NotContains(t, removed, files)
 
 	_, err = e.filesImage(t.Context(), []string{"/nowhere/program"}, &said)
 	require.ErrorContains(t, err, "/nowhere/program")
-	_, err = e.withSelf(t.Context(), "sunder/nowhere:v1", &said)
-	require.ErrorContains(t, err, "image sunder/nowhere:v1 does not exist")
 }

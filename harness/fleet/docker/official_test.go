@@ -18,13 +18,14 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
+	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/targets/redis"
 )
 
-// likeOfficial makes an image of sunder on top of one that is laid out like the official images of Redis and ZooKeeper:
+// likeOfficial makes an image that is laid out like the official images of Redis and ZooKeeper:
 // /data is a volume, the working directory, and belongs to the server's user.
 func likeOfficial(t *testing.T) string {
 	e := anEngine(t)
@@ -37,18 +38,12 @@ func likeOfficial(t *testing.T) string {
 		}
 		return layer.Close()
 	}))
-	made := []string{base}
 	t.Cleanup(func() {
 		defer e.Close()
-		for _, ref := range made {
-			_, err := e.client.ImageRemove(context.Background(), ref, image.RemoveOptions{PruneChildren: true})
-			require.NoError(t, err)
-		}
+		_, err := e.client.ImageRemove(context.Background(), base, image.RemoveOptions{PruneChildren: true})
+		require.NoError(t, err)
 	})
-	both, err := e.withSelf(t.Context(), base, io.Discard)
-	require.NoError(t, err)
-	made = []string{both, base}
-	return both
+	return base
 }
 
 // launchAll starts three members of a target and waits until they are ready.
@@ -70,8 +65,9 @@ func launchAll(t *testing.T, f *Fleet, target target.Target) (nodes []node.Node)
 
 func TestAnImageWhoseDataBelongsToAnotherUser(t *testing.T) {
 	t.Parallel()
-	ref := likeOfficial(t)
-	f := New(anEngine(t), Config{Name: t.Name(), Agent: ref, Image: ref, Program: agentProgram})
+	own, err := ownImage()
+	require.NoError(t, err)
+	f := New(anEngine(t), Config{Name: t.Name(), Agent: own, Image: likeOfficial(t), Program: nodeagent.Program})
 	f.Offer(capability.NodeDisk, capability.NodeFileNames)
 	n := launchAll(t, f, &relativeRaft{})[0].(*dockerNode)
 	pod, err := f.engine.client.ContainerInspect(t.Context(), f.pods["n1"].id)
@@ -109,11 +105,11 @@ func TestRedisBehindForwardedPorts(t *testing.T) {
 	e := anEngine(t)
 	base, err := e.filesImage(t.Context(), files, io.Discard)
 	require.NoError(t, err)
-	ref, err := e.withSelf(t.Context(), base, io.Discard)
+	own, err := ownImage()
 	require.NoError(t, err)
 	e.info.SecurityOptions = append(e.info.SecurityOptions, "name=rootless")
 	target := &redis.Target{Flags: []string{"--appendfsync=always"}}
-	nodes := launchAll(t, New(e, Config{Name: t.Name(), Agent: ref, Image: ref}), target)
+	nodes := launchAll(t, New(e, Config{Name: t.Name(), Agent: own, Image: base}), target)
 
 	status, err := target.Status(t.Context(), nodes[1])
 	require.NoError(t, err)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/network"
@@ -139,16 +140,48 @@ func (f *Fleet) portAddresses(ctx context.Context, p *pod) (map[string]string, e
 		}
 		return reach, nil
 	}
-	c, err := f.engine.client.ContainerInspect(ctx, p.id)
-	if err != nil {
-		return nil, err
+
+	ctx, cancel := context.WithTimeout(ctx, publishTimeout)
+	defer cancel()
+	poll := time.NewTicker(publishPoll)
+	defer poll.Stop()
+	for {
+		c, err := f.engine.client.ContainerInspect(ctx, p.id)
+		if err != nil && ctx.Err() == nil {
+			return nil, err
+		}
+		if reach = f.forwarded(c); len(reach) == len(f.numbers()) {
+			return reach, nil
+		}
+
+		select {
+		case <-poll.C:
+		case <-p.ended:
+			return nil, fmt.Errorf("it has ended%s", p.lastOutput())
+		case <-ctx.Done():
+			return nil, fmt.Errorf("the engine has not published its ports: %w", ctx.Err())
+		}
+	}
+}
+
+// Docker Desktop may report the ports of a container some time after its start.
+const (
+	publishTimeout = 20 * time.Second
+	publishPoll    = 100 * time.Millisecond
+)
+
+// forwarded returns the addresses of those ports of a container that the engine reports, by their names.
+func (f *Fleet) forwarded(c container.InspectResponse) map[string]string {
+	reach := map[string]string{}
+	if c.NetworkSettings == nil {
+		return reach
 	}
 	for name, n := range f.numbers() {
-		bound := c.NetworkSettings.Ports[nat.Port(fmt.Sprintf("%d/tcp", n))]
-		if len(bound) == 0 {
-			return nil, fmt.Errorf("the engine has not published port %d", n)
+		for _, bound := range c.NetworkSettings.Ports[nat.Port(fmt.Sprintf("%d/tcp", n))] {
+			if bound.HostPort != "" && bound.HostPort != "0" && reach[name] == "" {
+				reach[name] = net.JoinHostPort("127.0.0.1", bound.HostPort)
+			}
 		}
-		reach[name] = net.JoinHostPort("127.0.0.1", bound[0].HostPort)
 	}
-	return reach, nil
+	return reach
 }

@@ -73,3 +73,15 @@ func TestAFailedAttachSaysWhy(t *testing.T) {
 	defer func() { require.NoError(t, f.Close()) }()
 	require.ErrorContains(t, f.prepare(t.Context()), "cgroups in hybrid mode")
 }
+
+func TestOnlyDockerGetsNoNewPrivileges(t *testing.T) {
+	for component, want := range map[string]bool{"Engine": true, "Podman Engine": false} {
+		fake := newFakeEngine(t, nativeInfo(t))
+		fake.on("GET /version", object{"Components": []object{{"Name": component}}})
+		fake.runAgents(t)
+		f := New(fake.connect(t), Config{Agent: "image"})
+		require.NoError(t, f.prepare(t.Context()))
+		require.Equal(t, want, strings.Contains(fake.bodyOf("POST /containers/create"), "no-new-privileges"), component)
+		require.NoError(t, f.Close())
+	}
+}

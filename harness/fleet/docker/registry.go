@@ -52,7 +52,7 @@ func (e *Engine) reachable(ctx context.Context, ref string) error {
 		return nil
 	case ctx.Err() != nil:
 		return fmt.Errorf("the registry of %s has not answered: %w", ref, ctx.Err())
-	case cerrdefs.IsNotFound(err) && e.isPodman(ctx): // it lacks this request, so only a pull can tell
+	case cerrdefs.IsNotFound(err) && e.podman: // it lacks this request, so only a pull can tell
 		return nil
 	default:
 		return fmt.Errorf("the engine has no image %s, and cannot get it from its registry: %w", ref, l.explain(err))

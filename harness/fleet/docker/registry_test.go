@@ -68,5 +68,5 @@ func TestPodmanCannotAskARegistry(t *testing.T) {
 	e := fake.connect(t)
 	require.ErrorContains(t, e.reachable(t.Context(), "team/etcd:1"), "cannot get it from its registry")
 	fake.on("GET /version", object{"Components": []object{{"Name": "Podman Engine"}}})
-	require.NoError(t, e.reachable(t.Context(), "team/etcd:1"))
+	require.NoError(t, fake.connect(t).reachable(t.Context(), "team/etcd:1"))
 }
