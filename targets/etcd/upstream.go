@@ -89,18 +89,25 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#20271", About: "a defragmentation can replace the database of a snapshot that is being installed",
-		Fixed: []string{"v3.4.38", "v3.5.23", "v3.6.5"},
-		Signatures: []string{
-			"log/panic/failed-to-recover-backend-from-snapshot", "log/panic/panic-failed-to-recover-backend-from-snapshot",
-		},
+		Fixed: []string{"v3.4.38", "v3.5.23", "v3.6.5"}, Signatures: databaseBehind,
 	},
 	{
 		Ref: "etcd#20418", About: "reads can be stale after a pause, or during a change of leader",
 		Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, Signatures: []string{"linear/stale-read", "kv/stale-read"},
 	},
 	{
-		Ref: "etcd#14571", About: "a member keeps old permissions after a snapshot", Since: "v3.5.0",
+		Ref: "etcd#14571", About: "a member keeps old permissions after a snapshot", Since: "v3.4.20",
+		Fixed: []string{"v3.4.22"}, Signatures: []string{"linear/stale-read"},
+	},
+	{
+		Ref: "etcd#14571", About: "a member keeps old permissions after a snapshot", Since: "v3.5.5",
 		Fixed: []string{"v3.5.6"}, Signatures: []string{"linear/stale-read"},
+	},
+	{
+		// The WAL restores the writes that the old database lacks, unless a snapshot was taken since.
+		ID: "etcd/defrag-rename", Ref: "etcd's unsynced defragmentation",
+		About: "a power failure can bring back the old database, so that the member cannot restart",
+		Fixed: []string{"v3.5.37", "v3.6.18", "v3.7.5"}, Signatures: databaseBehind,
 	},
 	{
 		// The member that answers checks the permissions of ranges, the others drop ranges first, and none checks a nested
@@ -212,6 +219,11 @@ const (
 var earlyExpiry = []string{
 	"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
 	"kv/wrong-answer/early-expiry-in-handover",
+}
+
+// databaseBehind are the signatures of a member that starts with a database older than its last snapshot.
+var databaseBehind = []string{
+	"log/panic/failed-to-recover-backend-from-snapshot", "log/panic/panic-failed-to-recover-backend-from-snapshot",
 }
 
 // A knownCrash is a crash that its log line identifies.
