@@ -11,8 +11,9 @@ import (
 
 // ForHistory returns the names of the checkers that a history's test description lists. For a history of client
 // operations alone, it returns cycles if any operation is a transaction, bank if any is a transfer, set or counter if
-// any is an add, kv and watch for the requests of a store with revisions, bank if all are reads of balances, and
-// otherwise linear. If the notes of a run are malformed or lack the description, it returns linear, leader and state.
+// any is an add, set:eventual if any is a broadcast, kv and watch for the requests of a store with revisions, bank if
+// all are reads of balances, and otherwise linear. If the notes of a run are malformed or lack the description, it
+// returns linear, leader and state.
 func ForHistory(h *history.History) []string {
 	notes := h.Notes()
 	switch {
@@ -26,6 +27,8 @@ func ForHistory(h *history.History) []string {
 		switch asked := c.Asked(); {
 		case c.F() == "transfer":
 			return []string{"bank"}
+		case c.F() == "broadcast":
+			return []string{"set:" + checkutil.ModelEventual}
 		case c.F() == "add":
 			name = "set"
 		case !asked.Literal():

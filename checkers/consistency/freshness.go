@@ -121,7 +121,7 @@ func (f *freshness) tally(h *history.History, write, object string) (checking.Ta
 		case c.Kind() != history.OK:
 		case c.F() == write:
 			writes++
-		default:
+		case c.F() == "read":
 			reads++
 		}
 	}

@@ -23,6 +23,10 @@ type set struct {
 	model string // see [freshnessOf]
 }
 
+// broadcast is the add of Maelstrom's workload of that name. Its checker takes each read as a set, so a message may
+// be delivered more than once.
+const broadcast = "broadcast"
+
 // noCall is a missing index of an invocation.
 const noCall = -1
 
@@ -97,8 +101,9 @@ type setCheck struct {
 	sets   map[int]*setState // by key
 
 	fresh *freshness
+	write string // the function that adds an element: add or broadcast
 
-	elements, seen, stale int
+	elements, seen, stale, repeated int
 	// ambiguous is set if a read has an element twice that was also added twice.
 	ambiguous error
 }
@@ -110,7 +115,7 @@ func (s set) Check(ctx context.Context, h *history.History) checking.Result {
 		return checking.Result{Verdict: checking.Unknown,
 			Why: "--initial applies to registers, but this history is of sets, which start empty"}
 	}
-	c := &setCheck{h: h, budget: budget.New(ctx, s.Memory), sets: map[int]*setState{}}
+	c := &setCheck{h: h, budget: budget.New(ctx, s.Memory), sets: map[int]*setState{}, write: "add"}
 	c.fresh = freshnessOf(h, s.model)
 	var found *setViolation
 	err := c.loadAdds()
@@ -134,7 +139,10 @@ func (s set) Check(ctx context.Context, h *history.History) checking.Result {
 	if c.fresh.stale {
 		holds = fmt.Sprintf("none was lost (%s allowed)", prose.Count(c.stale, "stale read"))
 	}
-	tally, unknown := c.fresh.tally(h, "add", "set")
+	if c.repeated > 0 {
+		holds += fmt.Sprintf("; reads had %s, which a broadcast allows", prose.Count(c.repeated, "duplicate"))
+	}
+	tally, unknown := c.fresh.tally(h, c.write, "set")
 	if unknown != nil {
 		return *unknown
 	}
@@ -156,8 +164,9 @@ func (c *setCheck) setOf(call history.Call) *setState {
 func (c *setCheck) loadAdds() error {
 	for call := range c.h.Calls() {
 		switch call.F() {
-		case "read":
-		case "add":
+		case "read", "topology": // Maelstrom's topology only tells a node its neighbors
+		case "add", broadcast:
+			c.write = call.F()
 			if err := c.loadAdd(call); err != nil {
 				return fmt.Errorf("event %d: %w", call.Index(), err)
 			}
@@ -315,6 +324,10 @@ func (c *setCheck) checkSource(read history.Call, value canonical.ID, m *member)
 
 // checkCopy handles an element that a read has more than once.
 func (c *setCheck) checkCopy(read history.Call, m *member) *setViolation {
+	if c.h.Call(m.add).F() == broadcast {
+		c.repeated++
+		return nil
+	}
 	m.copies++
 	if m.copies > m.adds {
 		how := "is there twice"

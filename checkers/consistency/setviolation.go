@@ -73,7 +73,7 @@ func (c *setCheck) explain(v *setViolation) checking.Result {
 		}
 		op, text := c.h.Op(index), "read, with "+element
 		switch {
-		case op.Call.F == "add":
+		case op.Call.F != "read":
 			text = prose.Quote(prose.Operation(op))
 		case index == v.read && (v.anomaly == checking.LostElement || v.anomaly == checking.StaleElement):
 			text = "read, without " + element

@@ -33,7 +33,7 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 		return nil, fmt.Errorf("%s: %w", where(culprit), err)
 	}
 	complete(ops)
-	transactions, aggregates := has(ops, transaction), has(ops, add) || has(ops, transfer)
+	transactions, aggregates := has(ops, transaction), has(ops, add) || has(ops, broadcast) || has(ops, transfer)
 	keyed := !transactions && independent(ops)
 	if !transactions && !aggregates && versioned(ops, keyed) {
 		return nil, fmt.Errorf(
@@ -132,7 +132,8 @@ func complete(ops []operation) {
 			open[o.process] = o
 		case o.kind == history.OK && o.f != "read" && !isNil(o.value):
 			call := open[o.process]
-			if call != nil && call.f == o.f && (o.f != transaction && o.f != add || unspecified(call.value)) {
+			compared := o.f == transaction || o.f == add || o.f == broadcast
+			if call != nil && call.f == o.f && (!compared || unspecified(call.value)) {
 				call.value = o.value
 			}
 		}

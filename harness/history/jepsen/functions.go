@@ -14,6 +14,7 @@ import (
 const (
 	transaction = "txn"
 	add         = "add"
+	broadcast   = "broadcast" // Maelstrom's add
 	transfer    = "transfer"
 )
 
