@@ -2,6 +2,7 @@ package consistency
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -12,10 +13,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// accesses are the reads and writes of registers that start empty, and in which no value is written twice. A value
+// accesses are the reads and writes of registers in which no value is written twice. A value
 // then identifies its write, which lets the checkers of weak models work without a search.
 type accesses struct {
 	h        *history.History
+	initial  string   // canonical JSON
 	all      []access // in the order of their invocations
 	versions []version
 	ids      map[valueOfKey]int // indices into versions
@@ -42,14 +44,18 @@ type valueOfKey struct {
 const none = -1
 
 // accessesOf returns an error if the history has other operations, or writes a value twice.
-func accessesOf(b *budget.Budget, h *history.History) (*accesses, error) {
-	a := &accesses{h: h, ids: map[valueOfKey]int{}}
+func accessesOf(b *budget.Budget, h *history.History, initial json.RawMessage) (*accesses, error) {
+	start, _ := canonical.Of(history.ValueOf(initial))
+	a := &accesses{h: h, initial: cmp.Or(start, "null"), ids: map[valueOfKey]int{}}
 	for c := range checkutil.Budgeted(b, checkutil.OpBytes, h.Calls()) {
 		var err error
 		id := func(v history.Value) int {
 			text, ok := canonical.Of(v)
 			if !ok {
 				err = fmt.Errorf("event %d: the value %s %s", c.Index(), prose.Quote(string(v.Text())), extremeNumber)
+			}
+			if text = cmp.Or(text, "null"); text == a.initial {
+				text = ""
 			}
 			return a.version(valueOfKey{c.KeyID(), text})
 		}
@@ -92,7 +98,7 @@ func (a *accesses) version(of valueOfKey) int {
 }
 
 func (a *accesses) text(version int) string {
-	return prose.Quote(cmp.Or(a.versions[version].value, "null"))
+	return prose.Quote(cmp.Or(a.versions[version].value, a.initial))
 }
 
 // last returns the version that the key had after the access.

@@ -15,7 +15,7 @@ func Checkers() map[string]checking.Entry {
 			About:  "the operations on each key are linearizable; linear:register skips keys without register operations",
 			Models: []string{modelRegister},
 			Live:   checking.LiveCalls,
-			New:    func(o checking.Options, model string) checking.Checker { return linear{o, model} },
+			New:    hinting(func(o checking.Options, model string) checking.Checker { return linear{o, model} }),
 			Facts: checking.Facts{
 				Subject:         checking.Linearizability,
 				FindsLostWrites: true,
@@ -29,7 +29,7 @@ func Checkers() map[string]checking.Entry {
 		},
 		"sequential": {
 			About: "the operations on all keys have one order that keeps the order of each client's calls at one node",
-			New:   func(o checking.Options, _ string) checking.Checker { return sequential{o} },
+			New:   hinting(func(o checking.Options, _ string) checking.Checker { return sequential{o} }),
 			Facts: checking.Facts{
 				Anomalies: []string{
 					checking.NotSequential, checking.LostUpdate, checking.DirtyRead, checking.PhantomValue,
@@ -38,7 +38,7 @@ func Checkers() map[string]checking.Entry {
 		},
 		"eventual": {
 			About: "reads return only written values, members agree in the end, and no acknowledged write is lost",
-			New:   func(o checking.Options, _ string) checking.Checker { return eventual{o} },
+			New:   hinting(func(o checking.Options, _ string) checking.Checker { return eventual{o} }),
 			Facts: checking.Facts{
 				FindsLostWrites: true,
 				Anomalies: []string{
@@ -90,7 +90,7 @@ func Checkers() map[string]checking.Entry {
 		"cycles": {
 			About: "transactions on lists or registers are strictly serializable, or satisfy --consistency-model",
 			Live:  checking.LiveWhole,
-			New:   func(o checking.Options, _ string) checking.Checker { return cycles{o} },
+			New:   hinting(func(o checking.Options, _ string) checking.Checker { return cycles{o} }),
 			Facts: checking.Facts{
 				Subject:         checking.Linearizability,
 				FindsLostWrites: true,

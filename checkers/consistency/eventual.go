@@ -27,8 +27,8 @@ func (e eventual) Check(ctx context.Context, h *history.History) checking.Result
 	return checkutil.Limited(ctx, e.Options, h, e.check)
 }
 
-func (eventual) check(b *budget.Budget, h *history.History) checking.Result {
-	a, err := accessesOf(b, h)
+func (e eventual) check(b *budget.Budget, h *history.History) checking.Result {
+	a, err := accessesOf(b, h, e.Initial)
 	if err != nil {
 		return checking.Unknownf("%v", err)
 	}

@@ -38,7 +38,7 @@ func (restore) check(b *budget.Budget, h *history.History) checking.Result {
 	case note.Err != "":
 		return checking.Unknownf("%s", prose.Printable(note.Err)).Because(checking.NotServing)
 	}
-	a, err := accessesOf(b, h)
+	a, err := accessesOf(b, h, nil)
 	if err != nil {
 		return checking.Unknownf("%v", err)
 	}

@@ -30,7 +30,7 @@ func (s sequential) Check(ctx context.Context, h *history.History) checking.Resu
 }
 
 func (s sequential) check(ctx context.Context, b *budget.Budget, h *history.History) checking.Result {
-	a, err := accessesOf(b, h)
+	a, err := accessesOf(b, h, s.Initial)
 	if err != nil {
 		return checking.Unknownf("%v", err)
 	}

@@ -3,12 +3,14 @@ package consistency
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/harness/foreign"
@@ -110,11 +112,73 @@ func (k *keyHistory) origin(h *history.History, p register.Proof) string {
 					"client should have recorded info", value, c.F(), c.Index())
 		}
 	}
-	if t, _ := h.Test(); t.Fleet != "" { // the registers of a run begin empty
-		return "No operation wrote " + value
+	return "No operation wrote " + value
+}
+
+// initialHint wraps a checker of registers. It suggests --initial for an imported history if a second check from that
+// value finds no violation. That check covers all keys, as the flag does.
+type initialHint struct {
+	checking.Options
+	model string
+	build constructor
+}
+
+type constructor = func(o checking.Options, model string) checking.Checker
+
+func hinting(build constructor) constructor {
+	return func(o checking.Options, model string) checking.Checker { return initialHint{o, model, build} }
+}
+
+func (c initialHint) Check(ctx context.Context, h *history.History) checking.Result {
+	start := time.Now()
+	r := c.build(c.Options, c.model).Check(ctx, h)
+	at := slices.IndexFunc(r.Attach, func(a checking.Attachment) bool { return a.Kind == checking.KindTimeline })
+	var t checking.Timeline
+	if _, run := h.Test(); run || at < 0 || json.Unmarshal(r.Attach[at].Data, &t) != nil {
+		return r
 	}
-	return fmt.Sprintf("No operation wrote %s: if it is the initial value, pass --initial %s",
-		value, shellQuoted(k.text(found)))
+
+	ctx, stop := context.WithTimeout(ctx, min(maxClassify, c.Time-time.Since(start)))
+	defer stop()
+	o := checking.Options{Time: c.Time, Memory: c.Memory, Engine: register.Auto, ConsistencyModel: c.ConsistencyModel}
+	tried := map[string]bool{}
+	for _, found := range foundValues(h, t) {
+		text, ok := canonical.Of(history.ValueOf(found))
+		value := cmp.Or(text, "null")
+		if !ok || tried[value] || ctx.Err() != nil {
+			continue
+		}
+		tried[value] = true
+		o.Initial = json.RawMessage(value)
+		again := c.build(o, c.model).Check(ctx, h)
+		if again.Verdict == checking.Valid || again.Reason == checking.TestedTooLittle {
+			// An origin names a value that no write explains. Only that value can be the start.
+			t.Origin = cmp.Or(t.Origin, "Registers that start at "+prose.Quote(value)+" explain the history") +
+				": if it is the initial value, pass --initial " + shellQuoted(value)
+			r.Attach[at] = checking.Attach(checking.KindTimeline, t)[0]
+			break
+		}
+	}
+	return r
+}
+
+// foundValues returns the values that a proof's operations found. A start that refutes the proof is among them.
+func foundValues(h *history.History, t checking.Timeline) (values []json.RawMessage) {
+	for _, o := range t.Ops {
+		var steps [][3]json.RawMessage
+		switch op := h.Op(o.Index); {
+		case op.Call.F == "cas" && op.Return.Kind != history.Fail:
+			old, _, _ := history.Pair(op.Call.Value)
+			values = append(values, old)
+		case op.Call.F == "txn" && json.Unmarshal(op.Return.Value, &steps) == nil:
+			for _, step := range steps {
+				values = append(values, step[2])
+			}
+		case op.Call.F == "read", op.Call.F == "cas":
+			values = append(values, op.Return.Value)
+		}
+	}
+	return values
 }
 
 func shellQuoted(word string) string {
