@@ -167,7 +167,8 @@ func TestTenRecordedNights(t *testing.T) {
 		require.Equal(t, i == 0 || n.lostCache, strings.Contains(stderr, "has no memory of earlier nights"), stderr)
 		n.requireMorning(t, out, memory)
 		if n.inREADME && *takePictures {
-			screenshot(t, filepath.Join(memory, reports.IndexFile), filepath.Join(root, "docs", "morning.png"), 670)
+			page, _, _ := strings.Cut(string(storedBytes(t, memory, reports.IndexFile)), "<script>") // it would call the page old
+			screenshot(t, writeFile(t, "morning.html", page), filepath.Join(root, "docs", "morning.png"), 620)
 		}
 	}
 }

@@ -174,3 +174,18 @@ func TestANightWithSomeTestCasesKeepsTheFailuresOfOthers(t *testing.T) {
 	require.NotContains(t, night(true, "default", reports.Passed), green)
 	require.Contains(t, night(true, "control", reports.Passed), green)
 }
+
+func TestCleanRepeatsHideNothingOfAKilledNight(t *testing.T) {
+	n := newNightly(t)
+	n.repeat = &bugA
+	n.night(bugA)
+	n.killed = true
+	n.repeat = nil
+	n.night(bugA)
+
+	n.killed = false
+	n.repeat = &valid
+	result := n.night(valid)
+	require.Equal(t, []string{"no longer reproduced log/a"}, rows(result))
+	require.Equal(t, reports.Failed, result.Worst())
+}
