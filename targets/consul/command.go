@@ -3,9 +3,6 @@ package consul
 import (
 	"errors"
 	"fmt"
-	"maps"
-	pathpkg "path" // this package has a function path
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -59,13 +56,16 @@ type deploymentReader struct {
 	userConfig
 	launch     forms.Launch
 	files      []forms.File
-	places     []forms.Value // of -config-file and -config-dir
+	places     []configPlace
 	fromFlags  deploy.Tree
 	fragments  []forms.File // of -hcl
 	problems   []error
 	hasCommand bool
 	// lacksFiles says that the agent would read files which sunder was not given.
 	lacksFiles bool
+	// anyName says that -config-format makes the agent load files with any extension.
+	anyName          bool
+	loadsLocalConfig bool
 }
 
 // agent describes a server to the readers of units, manifests and scripts. own are the user's files for Consul.
@@ -74,26 +74,27 @@ func agent(own []forms.File) forms.Server {
 		Program:    "consul",
 		Prefix:     "CONSUL_",
 		Subcommand: "agent",
-		PerMember:  deploy.Filter{"advertise*", "bind*", "client*", "*-dir", "*-file", "*join*", "node", "node-id", "*-port"},
-		Identity:   deploy.Filter{"datacenter"},
-		IsSwitch:   isSwitch,
+		PerMember: deploy.Filter{
+			"advertise*", "bind*", "client*", "*-dir", "*-file", "*join*", "node-name", "node-id", "ports", "addresses",
+			"local-config", // its settings are compared
+		},
+		Identity: deploy.Filter{"datacenter"},
+		IsSwitch: isSwitch,
 		IsMember: func(launch forms.Launch) bool {
 			r := deploymentReader{launch: launch}
-			given := r.merge(mountedBy(launch, own), nil)
+			given := r.merge(own, nil)
 			return given.Text("server") == "true" || given.Get("bootstrap_expect") != nil
 		},
+		Settings: func(launch forms.Launch) (map[string]string, bool) {
+			r := deploymentReader{launch: launch}
+			given := r.merge(own, nil)
+			settings := map[string]string{}
+			for _, key := range given.Paths() {
+				settings[strings.ReplaceAll(key, "_", "-")] = given.Text(key)
+			}
+			return settings, !r.lacksFiles
+		},
 	}
-}
-
-// mountedBy returns the files that a container mounts from its host, as far as their names show.
-func mountedBy(launch forms.Launch, files []forms.File) []forms.File {
-	mounted := map[string]bool{}
-	for _, source := range launch.HostPaths {
-		mounted[pathpkg.Base(source.Text)] = true
-	}
-	return slices.DeleteFunc(slices.Clone(files), func(f forms.File) bool {
-		return !mounted[filepath.Base(f.Name)] && !mounted[filepath.Base(filepath.Dir(f.Name))]
-	})
 }
 
 func isSwitch(flag string) bool { return flag == "dev" || typeOf(keyOf(flag)) == "bool" }
@@ -102,11 +103,11 @@ func isSwitch(flag string) bool { return flag == "dev" || typeOf(keyOf(flag)) ==
 func (r *deploymentReader) merge(own []forms.File, versions []string) deploy.Tree {
 	r.fromFlags = deploy.Tree{}
 	r.readArgs()
-	r.readMounted(len(own) > 0)
+	r.load(own)
 	r.readVariables()
 
 	given := deploy.Tree{}
-	for _, f := range slices.Concat(r.files, own) {
+	for _, f := range r.files {
 		overlay(given, r.parse(f, versions), false)
 	}
 	overlay(given, r.fromFlags, false)
@@ -134,15 +135,24 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 	}
 	if len(others) > 0 {
 		var problems []error
-		if r.launch, problems = forms.Read(others, agent(own)); len(problems) > 0 {
-			return nil, userConfig{}, deploy.Join(append(r.problems, problems...))
-		}
+		r.launch, problems = forms.Read(others, agent(own))
 		r.leftOut = r.launch.LeftOut
 		r.warnings = r.launch.Warnings
+		if len(problems) > 0 {
+			return nil, r.userConfig, deploy.Join(append(r.problems, problems...))
+		}
 	}
 
 	given := r.merge(own, versions)
+	runsDefault := r.launch.ByEntryPoint && len(r.launch.Args) == 0
 	switch {
+	case runsDefault && r.hasOfficialImage():
+		r.problems = append(r.problems, errors.New("the container has no command, so Consul's image runs agent -dev, "+
+			"and a server in development mode keeps no data; write out the command, such as agent -server"))
+	case len(given) == 0 && len(r.warnings) > 0 && errors.Join(r.problems...) == nil:
+		r.problems = append(r.problems, errors.New("found no settings in what sunder could read"))
+	case runsDefault:
+		r.warn("the image's default command is not tested, and may be agent -dev; write out the command")
 	case !r.hasCommand, r.launch.Incomplete, r.lacksFiles:
 	case given.Get("server") == nil:
 		r.problems = append(r.problems, errors.New("the command starts a client agent; use the files of a server"))
@@ -218,7 +228,7 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 	key := keyOf(name)
 	switch name {
 	case "config-file", "config-dir":
-		r.places = append(r.places, v)
+		r.places = append(r.places, configPlace{v, name == "config-dir"})
 		return nil
 	case "hcl":
 		r.fragments = append(r.fragments, forms.File{Name: v.Place + ": -hcl", Text: v.Text})
@@ -227,6 +237,7 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 		if !slices.Contains([]string{"", "hcl", "json"}, v.Text) && v.Unknown == "" {
 			return errors.New("expected hcl or json; Consul does not start with this value")
 		}
+		r.anyName = v.Text != ""
 		r.leftOut = append(r.leftOut, forms.Omission{Name: name, Reason: "servers get all files as one, in JSON"})
 		return nil
 	case "dev":
@@ -264,92 +275,26 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 	return nil
 }
 
-// imageConfigDir is the directory that the entry point of the official image gives to the agent.
-const imageConfigDir = "/consul/config"
-
-// readMounted finds the files that the command names among those of the deployment. If the user gave files of their
-// own, those stand for the others.
-func (r *deploymentReader) readMounted(hasOwn bool) {
-	unread := slices.DeleteFunc(slices.Sorted(maps.Keys(r.launch.Mounted)), func(name string) bool {
-		return !isConfigFile(name)
-	})
-	take := func(matches func(name string) bool) (found bool) {
-		unread = slices.DeleteFunc(unread, func(name string) bool {
-			if !matches(name) {
-				return false
-			}
-			found = true
-			r.files = append(r.files, forms.File{Name: name, Text: r.launch.Mounted[name].Text})
-			return true
-		})
-		return found
-	}
-	if !slices.ContainsFunc(r.places, func(v forms.Value) bool { return pathpkg.Clean(v.Text) == imageConfigDir }) {
-		take(func(name string) bool { return pathpkg.Dir(name) == imageConfigDir })
-	}
-	var missing []forms.Value
-	for _, v := range r.places {
-		place := pathpkg.Clean(v.Text)
-		switch {
-		case take(func(name string) bool { return name == place || pathpkg.Dir(name) == place }):
-		// Consul's Helm chart copies a mounted directory to one of the same name, and fills in addresses on the way.
-		case take(func(name string) bool { return pathpkg.Base(pathpkg.Dir(name)) == pathpkg.Base(place) }):
-			r.warn("%s is not mounted; sunder reads the mounted directory of the same name instead", place)
-		case len(r.fromHost(place)) == 0:
-			missing = append(missing, forms.Value{Text: place, Place: v.Place})
-		}
-		if place != imageConfigDir {
-			missing = append(missing, r.fromHost(place)...)
-		}
-	}
-	if !hasOwn {
-		r.reportMissing(append(missing, r.fromHost(imageConfigDir)...))
-	}
-	for _, name := range unread {
-		r.leftOut = append(r.leftOut, forms.Omission{Name: name, Reason: "the command does not name this file"})
-	}
-}
-
-// fromHost returns the host's files and directories that the agent reads at a place in its container.
-func (r *deploymentReader) fromHost(place string) (sources []forms.Value) {
-	for _, target := range slices.Sorted(maps.Keys(r.launch.HostPaths)) {
-		source := r.launch.HostPaths[target]
-		if rest, ok := strings.CutPrefix(place+"/", target+"/"); ok {
-			source.Text = pathpkg.Join(source.Text, rest)
-		} else if pathpkg.Dir(target) != place || !isConfigFile(target) {
-			continue
-		}
-		source.Text = strings.ReplaceAll(source.Text, forms.Placeholder, "...")
-		sources = append(sources, source)
-	}
-	return sources
-}
-
-// reportMissing names the files and directories that the agent would read, but sunder was not given. Without them, the
-// deployment can be tested only if the rest describes a server.
-func (r *deploymentReader) reportMissing(paths []forms.Value) {
-	for _, v := range paths {
-		r.lacksFiles = true
-		if len(r.files) == 0 && r.fromFlags.Get("server") == nil {
-			r.problems = append(r.problems,
-				fmt.Errorf("%s: Consul would read %s; give it to --server-config too", v.Place, v.Text))
-		} else {
-			r.warn("the settings in %s are not tested; add them with another --server-config", v.Text)
-		}
-	}
-}
+// imageNeutral are the variables of Consul's clients, and those with which its image sets only paths and addresses.
+var imageNeutral = regexp.MustCompile(`^CONSUL_((HTTP|GRPC|TLS|CLIENT|BIND|LICENSE)(_.*)?|CA(CERT|PATH)|[UG]ID|` +
+	`(DATA|CONFIG)_DIR|DISABLE_PERM_MGMT|ALLOW_PRIVILEGED_PORTS)$`)
 
 // readVariables accounts for the environment. Consul's agent takes no settings from it.
 func (r *deploymentReader) readVariables() {
 	for _, v := range r.launch.Env {
 		reason := "it is no setting of Consul's servers"
 		switch {
-		case v.Name == "CONSUL_LOCAL_CONFIG" && !v.External: // the official image writes it to a file
-			r.files = append(r.files, forms.File{Name: v.Place + ": " + v.Name, Text: v.Text})
+		case v.Name == localConfig && v.Text == "":
+			reason = "it is empty"
+		case v.Name == localConfig && r.loadsLocalConfig:
 			continue
-		case v.Name == "CONSUL_LOCAL_CONFIG":
+		case v.Name == localConfig && v.External:
 			reason = "the files do not have its value"
-			r.warn("%s is not tested, because its value comes from %s", v.Name, v.Unknown)
+			r.warn("%s is not tested, because its value comes from %s; write it out", v.Name, v.Unknown)
+		case v.Name == localConfig && !v.Referenced:
+			reason = "the agent does not get it"
+			r.warn("%s is not tested: it needs the image's entry point to write it to %s, and the agent to load that; "+
+				"give the entry point a command that begins with agent", v.Name, r.imageDir())
 		case deploy.ConfiguresRuntime(v.Name) && v.Unknown == "" && v.Text != "":
 			r.env = append(r.env, v.Name+"="+v.Text)
 			continue
@@ -360,6 +305,9 @@ func (r *deploymentReader) readVariables() {
 		}
 		r.leftOut = append(r.leftOut, forms.Omission{Name: v.Name, Reason: reason})
 	}
+	r.warnings = append(r.warnings, r.launch.ImageWarnings(func(name string) bool {
+		return strings.HasPrefix(name, "CONSUL_") && name != localConfig && !imageNeutral.MatchString(name)
+	})...)
 }
 
 func (r *deploymentReader) warn(format string, args ...any) {

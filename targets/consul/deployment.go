@@ -66,7 +66,7 @@ func (t *Target) secure(o deploy.Options) (err error) {
 			err = checkConfig(t.given, o.Auth)
 		}
 		if err != nil {
-			return fmt.Errorf("--server-config: %w", err)
+			return deploy.Refuse(err, t.user.warnings)
 		}
 	}
 	if o.TLS {

@@ -157,9 +157,9 @@ func checkLeftOut(given deploy.Tree) (problems []error) {
 			})
 		})
 	}
-	check("bootstrap_expect", "0 or more, and 0 if bootstrap is true", func(text string) bool {
+	check("bootstrap_expect", "0 or more, and 1 or 0 if bootstrap is true", func(text string) bool {
 		n, _ := strconv.Atoi(text) // its type is checked
-		return n == 0 || n > 0 && given.Text("bootstrap") != "true"
+		return n == 0 || n == 1 || n > 1 && given.Text("bootstrap") != "true"
 	})
 	check("primary_datacenter", "in letters, digits, - and _", func(text string) bool {
 		return basicName.MatchString(strings.ToLower(text))

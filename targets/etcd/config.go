@@ -81,6 +81,9 @@ func readConfig(paths, versions []string, auth bool) (*config, error) {
 		c.releases = append(c.releases, release{v, name})
 	}
 	problems = append(problems, c.collect(launch)...)
+	c.warnings = append(c.warnings, launch.ImageWarnings(func(name string) bool {
+		return strings.HasPrefix(name, envPrefix) && readVariables([]forms.Variable{{Name: name}})[0].flag == ""
+	})...)
 	for i := range c.settings {
 		s := &c.settings[i]
 		var err error
@@ -133,19 +136,22 @@ func (c *config) collect(launch forms.Launch) (problems []error) {
 		return append(problems,
 			errors.New("etcd ignores flags and variables beside its YAML file; give only the files that it uses"))
 	}
+	if named == nil && (launch.InContainer || len(launch.Args) > 0) {
+		c.warn("%s is tested, but etcd reads it only if --config-file names it", files[0].Name)
+	}
 	keys, more := readKeys(files[0])
 	c.settings = append(c.settings, keys...)
 	c.hasFile = true
 	return append(problems, more...)
 }
 
-// configName matches the usual names of etcd's YAML file.
-var configName = regexp.MustCompile(`/etcd[\w.-]*\.ya?ml$`)
+// configName matches the usual names of etcd's YAML file, and of Bitnami's directory for it.
+var configName = regexp.MustCompile(`/etcd[\w.-]*\.ya?ml$|/bitnami/etcd/conf$`)
 
 // warnOfUnnamedFiles warns of a mounted YAML file that no setting names. The scripts of some images, such as Bitnami's,
 // give it to etcd, which then ignores all variables.
 func (c *config) warnOfUnnamedFiles(launch forms.Launch) {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(launch.Mounted)), maps.Keys(launch.HostPaths))
+	names := slices.AppendSeq(slices.Collect(maps.Keys(launch.Mounted)), maps.Keys(launch.Unread))
 	slices.Sort(names)
 	for _, name := range names {
 		if configName.MatchString(name) {

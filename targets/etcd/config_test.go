@@ -181,3 +181,20 @@ func TestRejectionsAreRecognized(t *testing.T) {
 		require.False(t, ok, "sunder's own settings are not the user's mistake")
 	}
 }
+
+func TestWhatWasNotReadIsNamed(t *testing.T) {
+	const service = "services: {etcd: {image: bitnami/etcd, environment: [ETCD_NAME=a, "
+	for text, want := range map[string]string{
+		service + "ETCD_CFG_MAX_WALS=7]}}":                        "scripts can apply them: ETCD_CFG_MAX_WALS;",
+		service + "ETCD_OPTS=--max-wals=7]}}":                     "scripts can apply them: ETCD_OPTS;",
+		service + "A=1], volumes: ['c:/opt/bitnami/etcd/conf']}}": "/opt/bitnami/etcd/conf",
+	} {
+		target, err := deployedWith(t, deploy.Options{}, text)
+		require.NoError(t, err, text)
+		require.Contains(t, strings.Join(target.config.warnings, "|"), want)
+		require.Empty(t, target.config.text("max-wals"))
+	}
+
+	_, err := deployedWith(t, deploy.Options{}, "[Service]\nEnvironmentFile=-/nonexistent/a\nExecStart=etcd")
+	require.ErrorContains(t, err, "/nonexistent/a is not on this machine")
+}

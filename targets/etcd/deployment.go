@@ -59,7 +59,7 @@ func (t *Target) secure(o deploy.Options) (err error) {
 	commonNames, hostNames := []string(nil), []string(nil)
 	if len(o.Files) > 0 {
 		if t.config, err = readConfig(o.Files, append([]string{t.Version}, t.Others...), o.Auth); err != nil {
-			return fmt.Errorf("--server-config: %w", err)
+			return deploy.Refuse(err, t.config.warnings)
 		}
 		t.clientTLS, t.peerTLS = t.config.secures(""), t.config.secures("peer-")
 		commonNames = t.config.names("peer-cert-allowed-cn", clientSecurity+".allowed-cn")

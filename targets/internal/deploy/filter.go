@@ -99,3 +99,12 @@ func Join(problems []error) error {
 	}
 	return errors.Join(problems...)
 }
+
+// Refuse returns the error for a deployment, with the warnings about it, which often have the cause.
+func Refuse(err error, warnings []string) error {
+	all := []error{fmt.Errorf("--server-config: %w", err)}
+	for _, warning := range warnings {
+		all = append(all, errors.New("Warning: "+warning))
+	}
+	return Join(all)
+}

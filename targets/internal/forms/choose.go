@@ -24,12 +24,12 @@ type candidate struct {
 
 var imageVariant = regexp.MustCompile(`-(amd64|arm64|enterprise|fips)$`)
 
-// isServerImage reports whether the name of an image is that of the server.
-func (r *reader) isServerImage(image string) bool {
+// HasImage reports whether the name of an image is that of the server.
+func (s Server) HasImage(image string) bool {
 	name, _, _ := strings.Cut(image, "@")
 	name, _, _ = strings.Cut(path.Base(name), ":")
 	name = imageVariant.ReplaceAllString(name, "")
-	return name == r.server.Program || strings.HasSuffix(name, "-"+r.server.Program)
+	return name == s.Program || strings.HasSuffix(name, "-"+s.Program)
 }
 
 func (c candidate) hasServerName() bool {
@@ -57,7 +57,7 @@ func (r *reader) choose(all []candidate) *member {
 	if len(all) == 1 {
 		return all[0].requireCall()
 	}
-	resembles := func(c candidate) bool { return r.isServerImage(c.image) || c.hasServerName() }
+	resembles := func(c candidate) bool { return r.server.HasImage(c.Image) || c.hasServerName() }
 	isServer := func(c candidate) bool { return len(c.calls) > 0 && (c.explicit || resembles(c)) }
 	for _, c := range all {
 		if len(c.problems) > 0 && len(c.calls) == 0 && resembles(c) { // it may be a member
@@ -77,9 +77,13 @@ func (r *reader) choose(all []candidate) *member {
 		servers = prefer(servers, func(c candidate) bool { return r.server.IsMember(c.Launch) })
 	}
 	members := prefer(servers, func(c candidate) bool { return c.isPreferred })
+	members = prefer(members, func(c candidate) bool {
+		_, complete := c.settings()
+		return complete
+	})
 	tested := members[0]
 	if len(members) < len(servers) {
-		others := slices.DeleteFunc(servers, func(c candidate) bool { return c.isPreferred })
+		others := slices.DeleteFunc(servers, func(c candidate) bool { return slices.Contains(members, c) })
 		tested.warn("%s is tested, and not %s", tested.name, namesOf(others))
 	}
 	for _, other := range members[1:] {
@@ -93,7 +97,7 @@ func (r *reader) choose(all []candidate) *member {
 
 // compare says how the members differ from this one, which is the first.
 func (c candidate) compare(members []candidate) {
-	own := c.settings()
+	own, _ := c.settings()
 	differing := map[string]bool{}
 	var others []candidate
 	separate := false
@@ -101,7 +105,8 @@ func (c candidate) compare(members []candidate) {
 		if !c.spend(len(own), c.place) {
 			return
 		}
-		names := differences(own, other.settings())
+		theirs, _ := other.settings()
+		names := differences(own, theirs)
 		ofOtherCluster := c.isSet && other.isSet || slices.ContainsFunc(names, c.server.Identity.Has)
 		names = slices.DeleteFunc(names, c.server.PerMember.Has)
 		if len(names) > 0 {
@@ -125,16 +130,25 @@ func (c candidate) compare(members []candidate) {
 // keyAndValue matches a setting in YAML, JSON or HCL well enough to compare two files.
 var keyAndValue = regexp.MustCompile(`(?m)(?:^|[{,])[ \t]*"?([A-Za-z][\w-]{0,80})"?[ \t]*[:=][ \t]*("[^"\n]*"|[^{\n]*)`)
 
-// settings returns a member's flags, variables and keys, by their names as flags.
-func (m *member) settings() map[string]string {
-	settings := flagValues(m.flagsOf(m.Args))
-	settings["image"] = m.image
+// settings returns a member's flags, variables and keys, by their names as flags, and whether it has all its files.
+func (m *member) settings() (settings map[string]string, complete bool) {
+	if m.server.Settings != nil {
+		settings, complete = m.server.Settings(m.Launch)
+	} else {
+		settings, complete = m.flagsAndKeys(), true
+	}
+	settings["image"] = m.Image
 	for _, v := range m.Env {
 		isRuntime := strings.HasPrefix(v.Name, "GO") && !strings.Contains(v.Name, "_")
 		if v.Text != "" && (isRuntime || strings.HasPrefix(v.Name, m.server.Prefix)) {
 			settings[m.settingOf(v.Name)] += v.Text + "\n"
 		}
 	}
+	return settings, complete
+}
+
+func (m *member) flagsAndKeys() map[string]string {
+	settings := flagValues(m.flagsOf(m.Args))
 	for _, name := range slices.Sorted(maps.Keys(m.Mounted)) {
 		text := m.Mounted[name].Text
 		if strings.Contains(text, "-----BEGIN") || !m.spend(len(text), m.place) {

@@ -54,9 +54,12 @@ func (m *member) run(argv []Value, env environment, alone bool) {
 		m.runEngine(args, env, alone)
 	case isEntryPoint(name) && len(args) > 0 && args[0].Text == m.server.Subcommand:
 		m.InContainer = true
+		m.EntryPoint = true
+		m.ByEntryPoint = true
 		m.call(args, env, argv[0].Place)
 	case isEntryPoint(name), slices.Contains(wrappers, name):
 		m.InContainer = m.InContainer || isEntryPoint(name)
+		m.EntryPoint = m.EntryPoint || isEntryPoint(name)
 		m.runWrapper(name, args, env, alone)
 	case alone:
 		m.guessed = true
@@ -91,7 +94,7 @@ func (m *member) runWrapper(wrapper string, args []Value, env environment, alone
 	isCommand := func(word string) bool {
 		name := path.Base(word)
 		_, hasScript := m.findScript(word)
-		isKnown := name == m.server.Program || slices.Contains(starters, name)
+		isKnown := name == m.server.Program || slices.Contains(starters, name) || isEntryPoint(name)
 		return (hasScript || isKnown) && !strings.ContainsAny(word, "=:")
 	}
 	if i := slices.IndexFunc(args, func(v Value) bool { return v.Text == "-c" }); i >= 0 && wrapper == "su" {
@@ -227,25 +230,28 @@ func (m *member) runScriptFile(script File, args []Value, env environment) {
 }
 
 // startContainer follows the command of a container. It reports whether that names a program. If not, the entry point
-// of the image is taken to be the server.
+// of the image is taken to be the server. entryPoint is nil unless it replaces the image's.
 func (m *member) startContainer(entryPoint, args []Value, env environment, mayBeServer bool) (explicit bool) {
 	argv := slices.Concat(entryPoint, args)
 	m.InContainer = m.InContainer || mayBeServer
+	m.EntryPoint = m.EntryPoint || mayBeServer && entryPoint == nil
 	switch {
 	case len(argv) > 0 && !strings.HasPrefix(argv[0].Text, "-") && argv[0].Text != m.server.Subcommand:
 		m.run(argv, env, mayBeServer)
 		return !m.guessed
 	case !mayBeServer:
 	case len(argv) == 0:
-		m.startWithoutCommand(env)
+		m.ByEntryPoint = entryPoint == nil
+		m.calls = append(m.calls, call{nil, env, m.gaps, m.place})
 	default:
+		m.ByEntryPoint = entryPoint == nil
 		m.call(argv, env, argv[0].Place)
 	}
 	return false
 }
 
-// startWithoutCommand starts the server by a command that the files do not show. That is taken to pass on a variable
-// of the server that has flags.
+// startWithoutCommand starts the server on a host, by a command that the files do not show. That is taken to pass on
+// a variable of the server that has flags.
 func (m *member) startWithoutCommand(env environment) {
 	var args []Value
 	for _, name := range slices.Sorted(maps.Keys(env)) {
@@ -299,6 +305,8 @@ func (m *member) runEngine(args []Value, host environment, alone bool) {
 			assignments = append(assignments, value)
 		case "-v", "--volume":
 			m.mountVolume(value)
+		case "--mount", "--volumes-from":
+			m.lack("%s: sunder does not follow %s; if it mounts settings, write it as --volume", word.Place, option)
 		case "--entrypoint":
 			entryPoint = slices.DeleteFunc([]Value{value}, func(v Value) bool { return v.Text == "" })
 		case "--env-file":
@@ -314,16 +322,29 @@ func (m *member) runEngine(args []Value, host environment, alone bool) {
 		m.assignOrInherit(env, assignment, host)
 	}
 	m.drop(m.clone(host), "the container does not get it")
-	m.startContainer(entryPoint, args[1:], env, alone || m.isImageWord(args[0]) || args[0].Unknown != "")
+	mayBeServer := alone || m.isImageWord(args[0]) || args[0].Unknown != ""
+	if mayBeServer {
+		m.Image = args[0].Text
+	}
+	m.startContainer(entryPoint, args[1:], env, mayBeServer)
 }
 
 // mountVolume mounts SOURCE:TARGET, which options may follow. A source that is no path names a volume of the engine.
 func (m *member) mountVolume(volume Value) {
 	source, target, _ := strings.Cut(volume.Text, ":")
 	target, _, _ = strings.Cut(target, ":")
-	if target != "" && strings.ContainsAny(source, "/."+Placeholder) {
+	switch {
+	case target == "":
+	case strings.ContainsAny(source, "/."+Placeholder):
 		m.mountHostPath(volume.with(source), target)
+	default:
+		m.mountUnread("the volume "+printable(source), volume.Place, target)
 	}
+}
+
+func (m *member) mountUnread(name, place, target string) {
+	target = path.Join("/", target)
+	m.Unread[target] = Mount{Name: name + " at " + printable(target), Place: place}
 }
 
 // mountHostPath notes a mounted file or directory of the host. A given script of the same name stands for it.
@@ -331,12 +352,17 @@ func (m *member) mountHostPath(source Value, target string) {
 	target = path.Join("/", target)
 	if script, ok := m.findScript(source.Text); ok {
 		m.Mounted[target] = script
-	} else {
-		m.HostPaths[target] = source
+		return
 	}
+	onHost := path.Clean(source.Text)
+	if !path.IsAbs(onHost) {
+		onHost, _ = filepath.Abs(filepath.Join(m.dir, onHost))
+	}
+	m.HostPaths[onHost] = true
+	m.Unread[target] = Mount{printable(source.Text), source.Place, onHost}
 }
 
-func (m *member) isImageWord(v Value) bool { return m.isServerImage(v.Text) }
+func (m *member) isImageWord(v Value) bool { return m.server.HasImage(v.Text) }
 
 // assignOrInherit sets a variable from NAME=VALUE, or from NAME and the environment of a container's host.
 func (m *member) assignOrInherit(env environment, word Value, host environment) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -20,36 +21,46 @@ import (
 // A project is a set of Compose files, of which each overrides those before it.
 type project struct {
 	files []*yamlfile.Node
-	// dir is that of the first file, to which all paths are relative.
-	dir string
 	// vars are those of .env, for interpolation. dotEnv has what reading it has found.
 	vars   environment
 	dotEnv *member
 }
 
 func (r *reader) readCompose() *member {
-	p := project{files: r.composeFiles, dir: filepath.Dir(r.composeFiles[0].File), vars: environment{}}
+	r.dir = filepath.Dir(r.composeFiles[0].File)
+	p := project{files: r.composeFiles, vars: environment{}}
 	p.dotEnv = r.newMember()
 	p.dotEnv.readProjectVariables(p)
+	p.files = append(p.files, p.dotEnv.overrides(p)...)
 
 	defined := map[string]*yamlfile.Node{}
 	for _, file := range p.files {
 		services := file.Get("services")
-		if file.Get("include") != nil {
-			return r.failure("%s: sunder does not follow include; give the output of docker compose config", file.File)
+		switch include := file.Get("include"); {
+		case include != nil:
+			p.dotEnv.problem("%s: sunder does not follow include; %s", placeOf(include), giveMerged)
+			return p.dotEnv
+		case services.Is(yamlfile.Mapping):
+			maps.Copy(defined, services.Map)
+		case !services.Is(yamlfile.Null), !file.Is(yamlfile.Mapping):
+			p.dotEnv.problem("%s: expected services, as in the other Compose documents", placeOf(file))
+			return p.dotEnv
 		}
-		if !services.Is(yamlfile.Mapping) {
-			return r.failure("%s: expected services, as in the other Compose documents", placeOf(file))
-		}
-		maps.Copy(defined, services.Map)
+	}
+	if len(defined) == 0 {
+		return r.failure("%s: the Compose files have no services", r.composeFiles[0].File)
 	}
 
 	var candidates []candidate
 	for _, name := range slices.Sorted(maps.Keys(defined)) {
 		c := candidate{member: r.newMember(), container: name}
 		c.name = "service " + printable(name)
-		c.explicit = c.startService(p, name)
-		c.isPreferred = defined[name].Get("profiles") == nil
+		layers := c.layers(p.files, name)
+		if len(c.problems) > 0 && lastOf(layers, "image") == nil { // nothing shows whether it is a member
+			p.dotEnv.warn("%s is not read, because of its extends; %s", c.name, giveMerged)
+		}
+		c.explicit = c.startService(p, layers)
+		c.isPreferred = lastOf(layers, "profiles") == nil
 		c.finish()
 		candidates = append(candidates, c)
 		if !r.spend(100+len(p.files), c.place) {
@@ -75,15 +86,9 @@ func (r *reader) readCompose() *member {
 // files that no service names.
 func (m *member) readProjectVariables(p project) {
 	read := func(file File) { m.readDotEnv(p.vars, file, nil) }
-	name := filepath.Join(p.dir, ".env")
-	if len(m.envFilesNamed(name)) == 0 {
-		switch text, err := readNamedFile(name); {
-		case err == nil:
-			m.warn("%s was read from this machine, as Compose would", name)
-			m.readEnvFile(File{name, text}, read)
-		case !errors.Is(err, fs.ErrNotExist):
-			m.problem("%w", err)
-		}
+	name := filepath.Join(m.dir, ".env")
+	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) && len(m.envFilesNamed(name)) == 0 {
+		m.readEnvFile(m.readBeside(name, "Compose"), read)
 	}
 	named := map[string]bool{}
 	for _, file := range p.files {
@@ -127,8 +132,8 @@ func (m *member) layers(files []*yamlfile.Node, name string) (layers []*yamlfile
 		switch {
 		case extends == nil:
 		case extends.Get("file") != nil, file.Get("services", base) == nil:
-			m.problem("%s: sunder follows extends only within a file; give the output of docker compose config",
-				placeOf(extends))
+			m.problem("%s: sunder follows extends only within a file, not to %s; %s",
+				placeOf(extends), printable(cmp.Or(extends.TextAt("file"), base)), giveMerged)
 		case m.enter(placeOf(extends)):
 			layers = append(layers, m.layers([]*yamlfile.Node{file}, base)...)
 			m.leave()
@@ -164,24 +169,17 @@ func lastOf(layers []*yamlfile.Node, key string) *yamlfile.Node {
 }
 
 // startService follows a service's command, and reports whether that names a program.
-func (m *member) startService(p project, name string) (explicit bool) {
-	layers := m.layers(p.files, name)
+func (m *member) startService(p project, layers []*yamlfile.Node) (explicit bool) {
 	m.place = placeOf(layers[0])
 	if image := lastOf(layers, "image"); image != nil {
-		m.image = m.interpolate(valueOf(image), p.vars).Text
+		m.Image = m.interpolate(valueOf(image), p.vars).Text
 	}
-	env := environment{}
-	for _, list := range valuesOf(layers, "env_file") {
-		for _, entry := range oneOrMany(list) {
-			m.readServiceEnvFile(p, entry, env)
-		}
-	}
-	for _, n := range valuesOf(layers, "environment") {
-		m.readServiceEnvironment(p, n, env)
-	}
-	for _, list := range valuesOf(layers, "configs") {
-		for _, entry := range oneOrMany(list) {
-			m.mountConfig(p, entry)
+	env := m.serviceVariables(p, layers)
+	for _, section := range [][2]string{{"configs", "/"}, {"secrets", "/run/secrets"}} {
+		for _, list := range valuesOf(layers, section[0]) {
+			for _, entry := range oneOrMany(list) {
+				m.mountConfig(p, section[0], section[1], entry)
+			}
 		}
 	}
 	for _, list := range valuesOf(layers, "volumes") {
@@ -189,10 +187,19 @@ func (m *member) startService(p project, name string) (explicit bool) {
 			m.mountServiceVolume(p, entry)
 		}
 	}
-	words := func(key string) (words []Value) {
+	for _, key := range []string{"build", "volumes_from"} {
+		if n := lastOf(layers, key); n != nil {
+			m.warn("%s: sunder does not follow %s; if it adds settings, write them into the service", placeOf(n), key)
+		}
+	}
+	words := func(key string) []Value {
 		n := lastOf(layers, key)
+		if n.Is(yamlfile.Null) {
+			return nil
+		}
+		words := []Value{} // even an empty entrypoint replaces the image's
 		if n.Is(yamlfile.Scalar) {
-			return m.splitCommand(m.interpolate(valueOf(n), p.vars))
+			return append(words, m.splitCommand(m.interpolate(valueOf(n), p.vars))...)
 		}
 		for _, word := range m.list(&yamlfile.Node{Map: map[string]*yamlfile.Node{key: n}}, key, yamlfile.Scalar) {
 			words = append(words, m.interpolate(valueOf(word), p.vars))
@@ -231,6 +238,37 @@ func (m *member) splitCommand(v Value) []Value {
 	return words
 }
 
+// serviceVariables returns a service's environment over its env_file. The files can refer to the former.
+func (m *member) serviceVariables(p project, layers []*yamlfile.Node) environment {
+	own := environment{}
+	for _, n := range valuesOf(layers, "environment") {
+		m.readServiceEnvironment(p, n, own)
+	}
+	visible := m.clone(own)
+	maps.DeleteFunc(visible, func(_ string, v variable) bool { return v.external })
+	maps.Copy(visible, m.clone(p.vars))
+
+	var names []string // a repeated file keeps its first position, and its last options
+	entries := map[string]*yamlfile.Node{}
+	for _, list := range valuesOf(layers, "env_file") {
+		for _, entry := range oneOrMany(list) {
+			name := m.interpolate(valueOf(cmp.Or(entry.Get("path"), entry)), p.vars).Text
+			if entries[name] == nil {
+				names = append(names, name)
+			}
+			entries[name] = entry
+		}
+	}
+	env := environment{}
+	for _, name := range names {
+		m.readServiceEnvFile(name, entries[name], env, visible)
+	}
+	for _, name := range slices.Sorted(maps.Keys(own)) {
+		m.set(env, name, own[name])
+	}
+	return env
+}
+
 func (m *member) readServiceEnvironment(p project, n *yamlfile.Node, env environment) {
 	const expected = "%s: environment: expected a mapping of names to texts, or a list of NAME=VALUE"
 	if n.Is(yamlfile.Scalar) {
@@ -257,14 +295,13 @@ func (m *member) readServiceEnvironment(p project, n *yamlfile.Node, env environ
 	}
 }
 
-func (m *member) readServiceEnvFile(p project, entry *yamlfile.Node, env environment) {
-	name := m.interpolate(Value{Text: cmp.Or(entry.Text, entry.TextAt("path")), Place: placeOf(entry)}, p.vars).Text
-	read := func(file File) { m.readDotEnv(env, file, p.vars) }
+func (m *member) readServiceEnvFile(name string, entry *yamlfile.Node, env, visible environment) {
+	read := func(file File) { m.readDotEnv(env, file, visible) }
 	if entry.TextAt("format") == "raw" {
-		read = func(file File) { m.readDockerEnvFile(env, file, p.vars) }
+		read = func(file File) { m.readDockerEnvFile(env, file, visible) }
 	}
 	if !filepath.IsAbs(name) {
-		name = filepath.Join(p.dir, name)
+		name = filepath.Join(m.dir, name)
 	}
 	if given := m.envFilesNamed(name); len(given) > 0 {
 		exact := slices.IndexFunc(given, func(f File) bool { return filepath.Clean(f.Name) == name })
@@ -291,22 +328,30 @@ func (m *member) mountServiceVolume(p project, volume *yamlfile.Node) {
 		m.mountVolume(m.interpolate(valueOf(volume), p.vars))
 	case source != nil && volume.TextAt("type") != "volume":
 		m.mountHostPath(m.interpolate(valueOf(source), p.vars), volume.TextAt("target"))
+	case source != nil:
+		m.mountUnread("the volume "+printable(source.Text), placeOf(source), volume.TextAt("target"))
 	}
 }
 
-func (m *member) mountConfig(p project, entry *yamlfile.Node) {
+// mountConfig mounts an entry of the section configs or secrets, by default in a directory.
+func (m *member) mountConfig(p project, section, dir string, entry *yamlfile.Node) {
 	name := cmp.Or(entry.Text, entry.TextAt("source"))
-	target := path.Join("/", cmp.Or(entry.TextAt("target"), name))
+	target := path.Clean(cmp.Or(entry.TextAt("target"), name))
+	if !path.IsAbs(target) {
+		target = path.Join(dir, target)
+	}
+	m.mountUnread("the "+strings.TrimSuffix(section, "s")+" "+printable(name), placeOf(entry), target)
 	m.spend(len(p.files), m.place)
 	for _, file := range p.files {
-		if source := file.Get("configs", name, "file"); source != nil {
+		if source := file.Get(section, name, "file"); source != nil {
 			m.mountHostPath(m.interpolate(valueOf(source), p.vars), target)
 		}
-		content := file.Get("configs", name, "content")
+		content := file.Get(section, name, "content")
 		if content == nil {
 			continue
 		}
 		if text := m.interpolate(valueOf(content), p.vars); text.Unknown == "" {
+			delete(m.Unread, target)
 			m.Mounted[target] = File{fmt.Sprintf("%s (%s)", text.Place, printable(name)), text.Text}
 		} else {
 			m.problem("%s: a part of the config %s comes from %s; set it in .env", text.Place, printable(name), text.Unknown)
@@ -351,6 +396,8 @@ func (m *member) interpolate(v Value, vars environment) Value {
 					value = m.interpolate(v.with(operand), vars)
 				case op == "+":
 					value = Value{}
+				case op == "?" && isAbsent && isSet:
+					m.problem("%s: Compose does not start, because the required variable %s is empty", v.Place, match[2])
 				}
 			}
 			b.add(value)

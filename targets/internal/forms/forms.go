@@ -22,10 +22,15 @@ type reader struct {
 	units, envFiles, scripts []File
 	manifests, composeFiles  []*yamlfile.Node
 	own                      []File
+	// dir is that of the first Compose file, to which all paths are relative. hostPaths is as in [Launch].
+	dir       string
+	hostPaths map[string]bool
 
 	// expansion and work are what all members have used of their limits. Reading stops once exceeded is set.
 	expansion, work int
 	exceeded        error
+	// values counts those of large manifests.
+	values int
 }
 
 const (
@@ -44,6 +49,8 @@ func Read(paths []string, server Server) (Launch, []error) {
 		content, err := yamlfile.Read(path)
 		if err == nil {
 			err = r.add(path, content)
+		} else if filepath.Ext(filepath.Clean(path)) == ".d" {
+			err = fmt.Errorf("%w; give the unit, which finds the drop-ins beside it, or each file", err)
 		}
 		if err != nil {
 			problems = append(problems, err)
@@ -60,7 +67,7 @@ func Recognizes(name string, content []byte, server Server) bool {
 	text, err := yamlfile.Text(name, content)
 	if err != nil {
 		const enough = 1 << 20 // it is too large to parse, and its beginning shows its form
-		text = string(content[:min(len(content), enough)])
+		text = decode(content[:min(len(content), enough)])
 	}
 	return recognize(File{name, text}, server).form != ownForm
 }
@@ -68,6 +75,9 @@ func Recognizes(name string, content []byte, server Server) bool {
 func (r *reader) add(name string, content []byte) error {
 	text, err := yamlfile.Text(name, content)
 	if err != nil {
+		if text := decode(content); topLevelKind.MatchString(text) {
+			return r.addChart(name, text)
+		}
 		if Recognizes(name, content, r.server) {
 			return err
 		}

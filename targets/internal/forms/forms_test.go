@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -47,7 +48,11 @@ func readText(t *testing.T, text string, server Server) (Launch, error) {
 		if i > 0 {
 			name, part, _ = strings.Cut(part, "\n")
 		}
+		if i == 0 && part == "" && text != "" {
+			continue
+		}
 		name, hidden := strings.CutPrefix(name, "+")
+		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
 		require.NoError(t, os.WriteFile(name, []byte(part), 0o600))
 		if !hidden {
 			paths = append(paths, name)
@@ -145,17 +150,20 @@ var unitExamples = map[string]example{
 		text: start + "docker run --rm --name etcd -e A=1 -eB=2 --env C --env-file /x -v /a:/b r/etcd:3 --a\nEnvironment=C=3 ETCD_D=4\n== env\nA=0\nE=\"5\"",
 		args: "--a", env: `A=1|B=2|C=3|E="5"`, leftOut: "ETCD_D the container does not get it",
 	},
-	"one file for both": {text: start + "docker run --env-file /a etcd\nEnvironmentFile=/a\n== env\nA=1", env: "A=1"},
-	"an entry point":    {text: start + "podman run -it --entrypoint=/bin/etcd --env-file=a image --a", args: "--a", warning: "--env-file"},
-	"a wrapper script":  {text: start + "/usr/local/bin/etcd --a\n== etcd\n#!/bin/bash\ndocker run r/x:1 /usr/local/bin/etcd --b \"$@\"", args: "--b|--a"},
-	"a sourced file":    {text: start + "sh -c '. /etc/x; exec etcd'\n== env\nexport ETCD_A=1\nETCD_B=2", env: "ETCD_A=1", leftOut: "ETCD_B the script does not export"},
-	"a missing script":  {text: start + "/opt/start.sh", problem: "does not run a program named etcd"},
-	"an unused script":  {text: start + "etcd\n== a.sh\netcd --a", problem: "a.sh: no command"},
-	"two commands":      {text: start + "etcd\nExecStart=etcd", problem: "already has a command"},
-	"a lost flag":       {text: start + "etcd\n --a=hush", problem: "backslash"},
-	"a pasted flag":     {text: start + "etcd --a=hush\u00a0--b", problem: "no-break space"},
-	"a pasted command":  {text: start + "etcd\u00a0--a", problem: "no-break space"},
-	"an open quote":     {text: start + "etcd 'hush", problem: "not closed"},
+	"one file for both":   {text: start + "docker run --env-file /a etcd\nEnvironmentFile=/a\n== env\nA=1", env: "A=1"},
+	"an entry point":      {text: start + "podman run -it --entrypoint=/bin/etcd --env-file=a image --a", args: "--a", warning: "--env-file"},
+	"a wrapper script":    {text: start + "/usr/local/bin/etcd --a\n== etcd\n#!/bin/bash\ndocker run r/x:1 /usr/local/bin/etcd --b \"$@\"", args: "--b|--a"},
+	"a sourced file":      {text: start + "sh -c '. /etc/x; exec etcd'\n== env\nexport ETCD_A=1\nETCD_B=2", env: "ETCD_A=1", leftOut: "ETCD_B the script does not export"},
+	"a missing script":    {text: start + "/opt/start.sh", problem: "does not run a program named etcd"},
+	"an unused script":    {text: start + "etcd\n== a.sh\netcd --a", problem: "a.sh: no command"},
+	"two commands":        {text: start + "etcd\nExecStart=etcd", problem: "already has a command"},
+	"a lost flag":         {text: start + "etcd\n --a=hush", problem: "backslash"},
+	"a pasted flag":       {text: start + "etcd --a=hush\u00a0--b", problem: "no-break space"},
+	"a pasted command":    {text: start + "etcd\u00a0--a", problem: "no-break space"},
+	"an unknown escape":   {text: start + "etcd\nEnvironment=Z=\\\\ \"A=x \\.y\" B=hush\nEnvironment=C=1", env: `C=1|Z=\`, warning: "unknown escape"},
+	"a continued comment": {text: start + "etcd\nEnvironmentFile=/a\n== env\nA=1\n# a \\\nB=hush\n# b \\\\\nC=1", env: "A=1|C=1", warning: "env:2: .*before 254"},
+	"the unit's name":     {text: "\n== etcd-events@a.service\n" + start + "etcd --a=%p --b=%N", args: "--a=etcd-events|--b=etcd-events@a"},
+	"an open quote":       {text: start + "etcd 'hush", problem: "not closed"},
 }
 
 func TestUnits(t *testing.T) { checkExamples(t, unitExamples) }
@@ -302,7 +310,7 @@ var composeExamples = map[string]example{
 	"a shell": {text: services + "environment: [A=1]\n    command: sh -c 'exec etcd --a=$$A'", args: "--a=1", env: "A=1"},
 	"env_file": {
 		text: services + "env_file: [a.env, {path: none, required: false}]\n    environment: {A: 010, H: }\n== +a.env\nA=0\nexport B=\"x\\ty\" # z\nC='$B'\nD=${A}#1 # z\nE=\"\" # z\nF=",
-		env:  "A=010|B=x\ty|C=$B|D=0#1|E=|F=|H=? external", warning: "a.env was read.*none is not on this machine",
+		env:  "A=010|B=x\ty|C=$B|D=010#1|E=|F=|H=? external", warning: "a.env was read.*none is not on this machine",
 	},
 	"a given env_file":   {text: services + "env_file: /x/a.env\n== a.env\nETCD_A=1", env: "ETCD_A=1"},
 	"a missing env_file": {text: services + "env_file: a.env", problem: "add a copy"},
@@ -323,10 +331,15 @@ var composeExamples = map[string]example{
 		text: "services:\n  a: {image: consul, command: agent}\n  b: {image: consul, command: agent -server}", args: "agent|-server",
 		server: &Server{Program: "consul", Prefix: "CONSUL_", Subcommand: "agent", IsMember: func(l Launch) bool { return len(l.Args) > 1 }},
 	},
-	"two clusters":      {text: "services:\n  a: {image: etcd, command: --initial-cluster=a}\n  b: {image: etcd, command: --initial-cluster=b --x}", problem: "ambiguous: service a, service b"},
-	"bad interpolation": {text: services + "command: --a=${hush##x}", problem: "cannot interpolate"},
-	"endless extends":   {text: services + "extends: etcd", problem: "nested more than"},
-	"include":           {text: services + "\ninclude: [a]", problem: "include"},
+	"two clusters":        {text: "services:\n  a: {image: etcd, command: --initial-cluster=a}\n  b: {image: etcd, command: --initial-cluster=b --x}", problem: "ambiguous: service a, service b"},
+	"a required value":    {text: services + "command: --a=${E:?hush}\n== +.env\nE=", problem: "required variable E is empty"},
+	"an options variable": {text: services + "environment: [ETCD_OPTS=--a]", env: "ETCD_OPTS=--a"},
+	"only include":        {text: "include: [a.yaml]", problem: "does not follow include"},
+	"extends elsewhere":   {text: services + "\n  two: {extends: {file: a.yaml, service: a}}", warning: "service two is not read"},
+	"build":               {text: services + "build: .", warning: "does not follow build"},
+	"bad interpolation":   {text: services + "command: --a=${hush##x}", problem: "cannot interpolate"},
+	"endless extends":     {text: services + "extends: etcd", problem: "nested more than"},
+	"include":             {text: services + "\ninclude: [a]", problem: "include"},
 }
 
 func TestCompose(t *testing.T) { checkExamples(t, composeExamples) }
@@ -375,7 +388,9 @@ func TestOwnFilesAreUntouched(t *testing.T) {
 	}
 }
 
-func TestALargeManifestIsRefused(t *testing.T) {
-	_, err := readText(t, podWith("image: etcd")+strings.Repeat("# filler\n", 100_000), etcd)
-	require.ErrorContains(t, err, "limit of 512 KiB")
+func TestSunderDoesNotLinkTheOracle(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../../../cmd/sunder").Output()
+	require.NoError(t, err)
+	require.Contains(t, string(out), "targets/internal/forms")
+	require.NotContains(t, string(out), "compose-go")
 }

@@ -23,6 +23,8 @@ type Server struct {
 	IsSwitch func(flag string) bool
 	// IsMember, if set, tells members from other users of the program, such as client agents, when the files have several.
 	IsMember func(Launch) bool
+	// Settings, if set, returns what a member gets from its flags and files, and whether all those files are known.
+	Settings func(Launch) (_ map[string]string, complete bool)
 }
 
 // A Launch is how the files start one server.
@@ -34,11 +36,16 @@ type Launch struct {
 	// Mounted has the files that the deployment puts into the server's container, such as those of a ConfigMap, by
 	// their absolute paths there.
 	Mounted map[string]File
-	// HostPaths has the files and directories of a host that the container mounts, by their absolute paths in it. They are
-	// not read.
-	HostPaths map[string]Value
-	// InContainer says that the entry point of an image may add to the arguments.
+	// Unread has the container's other mounts, by their absolute paths in it.
+	Unread map[string]Mount
+	// HostPaths is the set of paths that any container of the deployment mounts from its host.
+	HostPaths map[string]bool
+	// InContainer says that the server runs in an image. Image is its name, if that is known.
 	InContainer bool
+	Image       string
+	// EntryPoint says that the image's entry point runs. ByEntryPoint says that it also builds the server's command, and
+	// so may add arguments.
+	EntryPoint, ByEntryPoint bool
 	// Own are the given files that are in none of this package's forms. They may be the server's own configuration.
 	Own []File
 	// LeftOut is what the files have, but the server would not get, such as a variable that another one overrides.
@@ -46,6 +53,29 @@ type Launch struct {
 	// Incomplete says that the files refer to variables or arguments that they do not have. A warning names those.
 	Incomplete bool
 	Warnings   []string
+}
+
+// A Mount is a source of files whose content the deployment does not show.
+type Mount struct {
+	// Name is for messages, such as "./conf" or "the Secret a at /b". Place is as in [Value].
+	Name, Place string
+	// Path is set if the source is a file or directory of the host.
+	Path string
+}
+
+// ImageWarnings warns of the variables that the server ignores, but the image's entry point may turn into settings.
+func (l Launch) ImageWarnings(isIgnored func(name string) bool) []string {
+	var names []string
+	for _, v := range l.Env {
+		if l.EntryPoint && !v.Referenced && v.Text != "" && isIgnored(v.Name) {
+			names = append(names, printable(v.Name))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"these variables are not tested, because only an image's own scripts can apply them: " +
+		enumerate(names) + "; give the flags or the file that they result in to --server-config"}
 }
 
 // A Value is an argument, or the value of a variable, as the server would get it.

@@ -85,7 +85,7 @@ func (r *reader) readManifests() *member {
 	}
 	// An operator's own Deployment may come with the resource that describes the server.
 	runsServer := slices.ContainsFunc(candidates, func(c candidate) bool {
-		return c.hasServerName() || r.isServerImage(c.image) || c.explicit && len(c.calls) > 0
+		return c.hasServerName() || r.server.HasImage(c.Image) || c.explicit && len(c.calls) > 0
 	})
 	if i := slices.IndexFunc(all, r.isCustomResource); i >= 0 && !runsServer {
 		return r.failure("%s: sunder does not read an operator's custom resource (%s); give the StatefulSet or Pod "+
@@ -112,7 +112,7 @@ func (r *reader) isCustomResource(resource *yamlfile.Node) bool {
 // startPod follows a container's command, and reports whether that names a program.
 func (m *member) startPod(p pod, container *yamlfile.Node, inherited []File) (explicit bool) {
 	m.place = placeOf(container)
-	m.image = container.TextAt("image")
+	m.Image = container.TextAt("image")
 	env := environment{}
 	m.inherit(env, inherited)
 	for _, source := range m.list(container, "envFrom", yamlfile.Mapping) {
@@ -276,15 +276,22 @@ func (m *member) mountVolumes(p pod, container *yamlfile.Node) {
 	}
 	for _, mount := range m.list(container, "volumeMounts", yamlfile.Mapping) {
 		volume := volumes[mount.TextAt("name")]
-		if source := volume.Get("hostPath", "path"); source != nil {
-			onHost := Value{Text: path.Join(source.Text, mount.TextAt("subPath")), Place: placeOf(source)}
-			m.mountHostPath(onHost, mount.TextAt("mountPath"))
+		name, target := printable(mount.TextAt("name")), mount.TextAt("mountPath")
+		isProjected := hasAny(volume, []string{"configMap", "secret", "projected", "downwardAPI"})
+		switch source, writer := volume.Get("hostPath", "path"), m.writerOf(p, container, mount.TextAt("name")); {
+		case isProjected: // no container can write to it
+		case writer != "":
+			m.mountUnread("the volume "+name+" (written by the "+writer+")", placeOf(mount), target)
+		case source != nil:
+			m.mountHostPath(Value{Text: path.Join(source.Text, mount.TextAt("subPath")), Place: placeOf(source)}, target)
+		case volume.Get("emptyDir") == nil:
+			m.mountUnread("the volume "+name, placeOf(mount), target)
 		}
 		files := map[string]File{}
 		projected := m.list(volume.Get("projected"), "sources", yamlfile.Mapping)
 		for _, source := range append([]*yamlfile.Node{volume}, projected...) {
-			m.project(p, "ConfigMap", source.Get("configMap"), files)
-			m.project(p, "Secret", source.Get("secret"), files)
+			m.project(p, "ConfigMap", source.Get("configMap"), target, files)
+			m.project(p, "Secret", source.Get("secret"), target, files)
 		}
 		if len(files) > 0 && mount.Get("subPathExpr") != nil {
 			m.lack("%s: subPathExpr chooses a file for each Pod, so none is read", placeOf(mount))
@@ -293,14 +300,28 @@ func (m *member) mountVolumes(p pod, container *yamlfile.Node) {
 		subPath := path.Join("/", mount.TextAt("subPath"))
 		for name, file := range files {
 			if rest, ok := strings.CutPrefix(path.Join("/", name)+"/", strings.TrimSuffix(subPath, "/")+"/"); ok {
-				m.Mounted[path.Join("/", mount.TextAt("mountPath"), rest)] = file
+				m.Mounted[path.Join("/", target, rest)] = file
 			}
 		}
 	}
 }
 
+// writerOf names another container of the Pod that can write to a volume, or returns "".
+func (m *member) writerOf(p pod, server *yamlfile.Node, volume string) string {
+	for _, kind := range [][2]string{{"initContainers", "init container"}, {"containers", "sidecar"}} {
+		for _, other := range m.list(p.spec, kind[0], yamlfile.Mapping) {
+			for _, mount := range m.list(other, "volumeMounts", yamlfile.Mapping) {
+				if other != server && mount.TextAt("name") == volume && mount.TextAt("readOnly") != "true" {
+					return kind[1] + " " + printable(other.TextAt("name"))
+				}
+			}
+		}
+	}
+	return ""
+}
+
 // project adds the files that a volume takes from a ConfigMap or a Secret.
-func (m *member) project(p pod, kind string, source *yamlfile.Node, files map[string]File) {
+func (m *member) project(p pod, kind string, source *yamlfile.Node, target string, files map[string]File) {
 	if source == nil {
 		return
 	}
@@ -308,6 +329,7 @@ func (m *member) project(p pod, kind string, source *yamlfile.Node, files map[st
 	isOptional := source.TextAt("optional") == "true"
 	data, found := m.data(p, kind, name)
 	if !found {
+		m.mountUnread("the "+kind+" "+printable(name), placeOf(source), target)
 		if kind == "ConfigMap" && !isOptional { // Secrets mostly have certificates, which are replaced
 			m.lack("%s: the mounted ConfigMap %s is not in the files; add it with --server-config if it has settings",
 				placeOf(source), printable(name))

@@ -17,7 +17,7 @@ type member struct {
 	Launch
 	problems []error
 	// place is where its command is. For one of several, name is such as "service etcd1".
-	place, name, image string
+	place, name string
 	// calls are the places that start the server, and otherCalls those that run its program for another purpose.
 	calls, otherCalls []call
 	// lost says why a variable of the files would not reach the server, in case it does not.
@@ -58,9 +58,12 @@ type variable struct {
 type environment map[string]variable
 
 func (r *reader) newMember() *member {
+	if r.hostPaths == nil {
+		r.hostPaths = map[string]bool{}
+	}
 	return &member{
 		reader:     r,
-		Launch:     Launch{Mounted: map[string]File{}, HostPaths: map[string]Value{}},
+		Launch:     Launch{Mounted: map[string]File{}, Unread: map[string]Mount{}, HostPaths: r.hostPaths},
 		lost:       map[string]string{},
 		referenced: map[string]bool{},
 		used:       map[string]bool{},
@@ -222,6 +225,11 @@ func (m *member) finish() {
 
 // requireCall refuses a member whose command does not run the program.
 func (m *member) requireCall() *member {
+	if len(m.calls) == 0 { // what the files lack may be the cause
+		for _, gap := range m.gaps {
+			m.warn("%s", gap)
+		}
+	}
 	switch {
 	case len(m.calls) > 0, len(m.otherCalls) == 1, len(m.problems) > 0:
 	case m.hasPastedSpace:

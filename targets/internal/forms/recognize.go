@@ -62,8 +62,10 @@ func unsupported(file File, what, advice string) recognition {
 }
 
 const (
-	renderChart = "give the output of helm template"
-	giveResult  = "give the files that it puts on a server"
+	renderChart  = "give the output of helm template"
+	giveMerged   = "give the output of docker compose config"
+	giveWorkload = "give only the server's workload, with its ConfigMaps and Secrets"
+	giveResult   = "give the files that it puts on a server"
 )
 
 func recognize(file File, server Server) recognition {
@@ -195,7 +197,7 @@ func isPlaybook(top *yamlfile.Node) bool {
 func isCompose(top *yamlfile.Node) bool {
 	services := top.Get("services")
 	if !services.Is(yamlfile.Mapping) {
-		return false
+		return top.Get("include").Is(yamlfile.List)
 	}
 	for _, service := range services.Map {
 		if service.Is(yamlfile.Scalar) {

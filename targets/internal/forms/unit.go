@@ -35,7 +35,7 @@ func (m *member) startUnit(env environment, inherited []File) {
 		return filepath.Base(file.Name)
 	}
 	var s service
-	for _, file := range slices.SortedStableFunc(slices.Values(m.units), func(a, b File) int {
+	for _, file := range slices.SortedStableFunc(slices.Values(m.withDropIns()), func(a, b File) int {
 		return cmp.Compare(order(a), order(b))
 	}) {
 		m.readUnit(file, &s, env)
@@ -102,7 +102,7 @@ func (m *member) readUnit(file File, s *service, env environment) {
 		case o.Name == "Environment" && value.Text == "":
 			m.drop(env, "an empty Environment resets it")
 		case o.Name == "Environment":
-			for _, word := range m.unitWords(o.Name, value) {
+			for _, word := range m.unitWords(o.Name, m.beforeUnknownEscape(value)) {
 				if name, text, ok := strings.Cut(word.Text, "="); ok && variableName.MatchString(name) {
 					m.set(env, name, variable{Value: word.with(text)})
 				} else {
@@ -127,15 +127,42 @@ func (m *member) unitWords(option string, v Value) []Value {
 	return words
 }
 
+// unitWord matches a word of an option, with its quotes and escapes.
+var unitWord = regexp.MustCompile(`(?s)(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\\.|\S)+`)
+
+// beforeUnknownEscape returns the words of Environment that systemd keeps: those before one with an unknown escape.
+func (m *member) beforeUnknownEscape(v Value) Value {
+	for _, at := range unitWord.FindAllStringIndex(v.Text, -1) {
+		for text := v.Text[at[0]:at[1]]; len(text) > 1; {
+			if text[0] != '\\' {
+				text = text[1:]
+				continue
+			}
+			escaped, rest := unescape(text)
+			if escaped == text[:2] {
+				m.warn("%s: systemd ignores the rest of an Environment line from a word with an unknown escape; "+
+					"double the backslash", v.Place)
+				return v.with(v.Text[:at[0]])
+			}
+			text = rest
+		}
+	}
+	return v
+}
+
 var specifier = regexp.MustCompile(`%[%A-Za-z0-9]`)
 
 func (m *member) expandSpecifiers(v Value) Value {
 	return replace(v, specifier, func(match string) Value {
-		switch match {
-		case "%%":
+		name := strings.TrimSuffix(filepath.Base(cmp.Or(m.unitPath(), m.server.Program)), ".service")
+		prefix, _, _ := strings.Cut(name, "@")
+		switch {
+		case match == "%%":
 			return Value{Text: "%"}
-		case "%p", "%N": // the name of the unit
-			return Value{Text: m.server.Program}
+		case match == "%p":
+			return Value{Text: prefix}
+		case match == "%N" && !strings.HasSuffix(name, "@"):
+			return Value{Text: name}
 		}
 		return unknown("a % specifier of systemd", v.Place)
 	})
@@ -287,6 +314,9 @@ func readNamedFile(path string) (string, error) {
 	return yamlfile.ReadText(path)
 }
 
+// continuedLines matches a line, and those that backslashes join to it.
+var continuedLines = regexp.MustCompile(`^(?s:\\.|[^\n])*\n?`)
+
 // readSystemdEnvFile reads an EnvironmentFile. systemd expands nothing in it, and knows comments only as whole lines.
 func (m *member) readSystemdEnvFile(env environment, file File) {
 	for line, text := 1, file.Text; text != ""; {
@@ -294,7 +324,13 @@ func (m *member) readSystemdEnvFile(env environment, file File) {
 		first, rest, _ := strings.Cut(text, "\n")
 		key, _, isAssignment := strings.Cut(first, "=")
 		switch name := strings.TrimSpace(key); {
-		case isBlankOrComment(first), heading.MatchString(strings.TrimSpace(first)):
+		case isBlankOrComment(first):
+			rest = text[len(continuedLines.FindString(text)):]
+			if strings.Contains(commentLine.ReplaceAllString(text[:len(text)-len(rest)], ""), "=") {
+				m.warn("%s: the next line is not tested, because systemd before 254 joins it to this comment; "+
+					"remove the backslash", place)
+			}
+		case heading.MatchString(strings.TrimSpace(first)):
 		case !isAssignment:
 			m.omit(place, "systemd skips a line without an equals sign")
 		default:

@@ -1,0 +1,249 @@
+package consul
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	pathpkg "path" // this package has a function path
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/targets/internal/forms"
+)
+
+// This file finds the files that an agent loads, in its order: that of its flags, and in a directory that of the names.
+
+// A configPlace is the value of -config-file or -config-dir.
+type configPlace struct {
+	forms.Value
+	isDir bool
+}
+
+// A source is a file or directory that the agent loads, but whose content the deployment does not show.
+type source struct {
+	forms.Mount
+	target string // the agent's path
+	isDir  bool
+	// isOptional marks a directory that may well be empty.
+	isOptional bool
+}
+
+// localConfig is the variable that the image's entry point writes to local.json.
+const localConfig = "CONSUL_LOCAL_CONFIG"
+
+func (r *deploymentReader) variable(name string) forms.Variable {
+	if i := slices.IndexFunc(r.launch.Env, func(v forms.Variable) bool { return v.Name == name }); i >= 0 {
+		return r.launch.Env[i]
+	}
+	return forms.Variable{}
+}
+
+func (r *deploymentReader) hasOfficialImage() bool {
+	return agent(nil).HasImage(r.launch.Image) && !strings.Contains(r.launch.Image, "bitnami")
+}
+
+// imageDir returns the directory that the image's entry point gives to the agent.
+func (r *deploymentReader) imageDir() string {
+	if strings.Contains(r.launch.Image, "bitnami") {
+		return "/opt/bitnami/consul/conf"
+	}
+	return pathpkg.Clean(cmp.Or(r.variable("CONSUL_CONFIG_DIR").Text, "/consul/config"))
+}
+
+// load finds the agent's files among those of the deployment and the user's own, and names all others.
+func (r *deploymentReader) load(own []forms.File) {
+	files := map[string]forms.File{} // by the agent's path
+	for name, file := range r.launch.Mounted {
+		files[name] = forms.File{Name: name, Text: file.Text}
+	}
+	showsNoStart := !r.hasCommand && !r.launch.InContainer
+	var local forms.File
+	if v := r.variable(localConfig); v.Text != "" && !v.External && (r.launch.EntryPoint || showsNoStart) {
+		local = forms.File{Name: v.Place + ": " + v.Name, Text: v.Text}
+		files[r.imageDir()+"/local.json"] = local
+	}
+	if r.launch.ByEntryPoint || showsNoStart {
+		r.places = slices.Insert(r.places, 0, configPlace{forms.Value{Text: r.imageDir()}, true})
+	}
+	var missing []source
+	if !showsNoStart {
+		own, missing = r.placeOwn(own, files)
+	}
+
+	for _, place := range r.places {
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			if r.loads(pathpkg.Clean(place.Text), name) {
+				r.files = slices.DeleteFunc(r.files, func(f forms.File) bool { return f == files[name] })
+				r.files = append(r.files, files[name])
+			}
+		}
+	}
+	r.loadsLocalConfig = slices.Contains(r.files, local)
+	if showsNoStart || r.launch.Incomplete && len(r.places) == 0 { // nothing says which files the agent loads
+		r.files = append(r.files, own...)
+		own = nil
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		switch _, isMounted := r.launch.Mounted[name]; {
+		case slices.Contains(r.files, files[name]), files[name] == local:
+		case !isMounted:
+			own = append(own, files[name])
+		case isConfigFile(name):
+			r.leftOut = append(r.leftOut, forms.Omission{Name: name, Reason: "the command does not name this file"})
+		}
+	}
+	for _, f := range own {
+		r.warn("%s is not tested, because the tested agent does not load a file of this name and directory", f.Name)
+	}
+	r.reportMissing(missing)
+}
+
+// loads reports whether the agent loads a file if a flag names a place.
+func (r *deploymentReader) loads(place, name string) bool {
+	hasFormat := isConfigFile(name) || r.anyName || strings.HasSuffix(name, forms.Placeholder)
+	return hasFormat && (name == place || pathpkg.Dir(name) == place)
+}
+
+// sources returns what the agent loads beyond some known files.
+func (r *deploymentReader) sources(known map[string]forms.File) (all []source) {
+	targets := slices.Sorted(maps.Keys(r.launch.Unread))
+	names := slices.Collect(maps.Keys(known))
+	for _, p := range r.places {
+		place := pathpkg.Clean(p.Text)
+		name := strings.ReplaceAll(place, forms.Placeholder, "...")
+		isKnown := slices.ContainsFunc(names, func(f string) bool { return r.loads(place, f) })
+		whole := source{target: place, isDir: !isConfigFile(place) && (p.isDir || pathpkg.Ext(place) == ".d")}
+		for _, target := range targets { // a deeper mount comes later, and hides the others
+			mount := r.launch.Unread[target]
+			switch rest, isAbove := strings.CutPrefix(place+"/", target+"/"); {
+			case isAbove && mount.Path != "":
+				mount.Name = pathpkg.Join(mount.Name, rest)
+				mount.Path = pathpkg.Join(mount.Path, rest)
+				whole.Mount = mount
+			case isAbove:
+				whole.Mount = mount
+			case r.loads(place, target):
+				isKnown = true
+				all = append(all, source{Mount: mount, target: target})
+			}
+		}
+		if whole.Name == "" { // it is on the host, or in the image
+			isOfImage := r.launch.InContainer && place == r.imageDir()
+			if isOfImage && r.hasOfficialImage() || r.launch.InContainer && isKnown { // nothing else is there
+				continue
+			}
+			whole.isOptional = isOfImage || isKnown
+			whole.Mount = forms.Mount{Name: name, Place: p.Place}
+		}
+		if !slices.Contains(names, place) && !slices.Contains(all, whole) {
+			all = append(all, whole)
+		}
+	}
+	return all
+}
+
+// likeness returns the most elements at the end of a file's path that agree with one of some paths, or with an entry of
+// such a directory.
+func likeness(file string, others ...string) (most int) {
+	file, _ = filepath.Abs(file)
+	for _, other := range others {
+		most = max(most, commonEnd(file, other))
+		if n := commonEnd(filepath.Dir(file), other); n > 0 {
+			most = max(most, n+1)
+		}
+	}
+	return most
+}
+
+func commonEnd(a, b string) int {
+	if a == "/" || pathpkg.Base(a) != pathpkg.Base(b) {
+		return 0
+	}
+	return 1 + commonEnd(pathpkg.Dir(a), pathpkg.Dir(b))
+}
+
+// placeOwn adds the user's files where the agent has them. Users give copies, so a file belongs to the source whose
+// path ends most like its own. It returns the files without a source, and the sources without a file.
+func (r *deploymentReader) placeOwn(own []forms.File, files map[string]forms.File) ([]forms.File, []source) {
+	sources := r.sources(files)
+	all := slices.Collect(maps.Keys(r.launch.HostPaths)) // also those of other members and clients
+	for _, s := range sources {
+		all = append(all, cmp.Or(s.Path, s.target))
+	}
+	best := map[string]int{}
+	for _, f := range own {
+		best[f.Name] = likeness(f.Name, all...)
+	}
+	rest := slices.Clone(own)
+	put := func(f forms.File, s source) {
+		if s.isDir {
+			s.target = pathpkg.Join(s.target, filepath.Base(f.Name))
+		}
+		if _, isTaken := files[s.target]; !isTaken {
+			files[s.target] = f
+			rest = slices.DeleteFunc(rest, func(other forms.File) bool { return other == f })
+		}
+	}
+
+	var missing []source
+	for _, s := range sources {
+		found := slices.DeleteFunc(slices.Clone(own), func(f forms.File) bool {
+			return likeness(f.Name, cmp.Or(s.Path, s.target)) < max(1, best[f.Name])
+		})
+		slices.SortStableFunc(found, func(a, b forms.File) int { return best[b.Name] - best[a.Name] })
+		for _, f := range found {
+			if best[f.Name] == best[found[0].Name] {
+				put(f, s)
+			}
+		}
+		if len(found) == 0 {
+			missing = append(missing, s)
+		} else if s.isDir {
+			siblings, _ := configFiles(filepath.Dir(found[0].Name))
+			for _, name := range siblings {
+				if !slices.ContainsFunc(own, func(f forms.File) bool { return filepath.Clean(f.Name) == name }) {
+					r.reportUnread(name)
+				}
+			}
+		}
+	}
+
+	// Files that resemble no source stand for the first that may have any names.
+	loose := slices.DeleteFunc(slices.Clone(rest), func(f forms.File) bool { return best[f.Name] > 0 })
+	i := slices.IndexFunc(missing, func(s source) bool {
+		return s.isDir && !isDir(s.Path) || s.Path == "" && len(loose) == 1 && len(sources) == 1
+	})
+	if i < 0 || len(loose) == 0 {
+		return rest, missing
+	}
+	for _, f := range loose {
+		put(f, missing[i])
+		if r.launch.InContainer || !missing[i].isDir || len(missing) > 1 {
+			r.warn("%s is tested as if it came from %s", f.Name, missing[i].Name)
+		}
+	}
+	return rest, slices.Delete(missing, i, i+1)
+}
+
+// reportMissing names the files and directories that the agent would read, but sunder was not given. Without them, the
+// deployment can be tested only if the rest describes a server.
+func (r *deploymentReader) reportMissing(missing []source) {
+	for _, s := range missing {
+		switch {
+		case s.isOptional:
+		case len(r.files) == 0 && r.fromFlags.Get("server") == nil:
+			r.lacksFiles = true
+			r.problems = append(r.problems,
+				fmt.Errorf("%s: Consul would read %s; give it to --server-config too", s.Place, s.Name))
+		default:
+			r.reportUnread(s.Name)
+		}
+	}
+}
+
+func (r *deploymentReader) reportUnread(name string) {
+	r.lacksFiles = true
+	r.warn("the settings in %s are not tested; add them with another --server-config", name)
+}
