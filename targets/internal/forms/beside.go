@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -33,6 +34,20 @@ func filesIn(dir string, patterns ...string) (files []string) {
 
 func sameName(a, b string) bool { return filepath.Base(a) == filepath.Base(b) }
 
+func sameFile(a, b string) bool {
+	x, _ := os.Stat(a) // a missing file is the same as no other
+	y, _ := os.Stat(b)
+	return os.SameFile(x, y)
+}
+
+// inProject resolves a path that is relative to the first Compose file.
+func (r *reader) inProject(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(r.dir, name)
+}
+
 // readBeside reads a file that its owner, Compose or systemd, would find by itself.
 func (m *member) readBeside(name, owner string) File {
 	text, err := readNamedFile(name)
@@ -51,7 +66,9 @@ func (m *member) overrides(p project) []*yamlfile.Node {
 	var defaults []string
 	switch list, isListed := m.lookup(p.vars, "COMPOSE_FILE", first); {
 	case isListed:
-		defaults = strings.Split(list.Text, cmp.Or(p.vars["COMPOSE_PATH_SEPARATOR"].Text, ":"))
+		for name := range strings.SplitSeq(list.Text, cmp.Or(p.vars["COMPOSE_PATH_SEPARATOR"].Text, ":")) {
+			defaults = append(defaults, m.inProject(name))
+		}
 	case slices.Contains(overrideNames, filepath.Base(first)):
 		defaults = filesIn(m.dir, composeNames...)
 	case len(found) == 0, !slices.Contains(composeNames, filepath.Base(first)):
@@ -65,8 +82,11 @@ func (m *member) overrides(p project) []*yamlfile.Node {
 		return documents
 	}
 	for _, name := range defaults {
-		if !slices.ContainsFunc(p.files, func(n *yamlfile.Node) bool { return sameName(n.File, name) }) {
+		switch at := slices.IndexFunc(p.files, func(n *yamlfile.Node) bool { return sameFile(n.File, name) }); {
+		case at < 0:
 			m.warn("%s is not read, although Compose reads it by default; add it with --server-config", printable(name))
+		case at > 0 && name == defaults[0] && slices.Contains(overrideNames, filepath.Base(first)):
+			m.warn("%s overrides %s, because it is given later; Compose's default is the reverse", name, first)
 		}
 	}
 	return nil
@@ -85,8 +105,22 @@ func (r *reader) unitPath() (unit string) {
 	return unit
 }
 
+var unitDir = regexp.MustCompile(`/(etc|run|(usr/(local/)?)?lib)/systemd/system$`)
+
+// inUnitDirs is [filesIn] for the directories that systemd searches, by precedence, if a unit is in one of them.
+func inUnitDirs(unit string, patterns ...string) (files []string) {
+	dir, _ := filepath.Abs(filepath.Dir(unit))
+	if !unitDir.MatchString(dir) {
+		return filesIn(filepath.Dir(unit), patterns...)
+	}
+	for _, top := range []string{"etc", "run", "usr/local/lib", "usr/lib", "lib"} {
+		files = append(files, filesIn(unitDir.ReplaceAllString(dir, "/"+top+"/systemd/system"), patterns...)...)
+	}
+	return files
+}
+
 // dropIns returns the paths of a unit's drop-ins. Of two with one name, systemd applies the earlier.
-func dropIns(unit string) (files []string) {
+func dropIns(unit string) []string {
 	const inside = ".d/[^.]*.conf"
 	patterns := []string{filepath.Base(unit) + inside}
 	prefix, _, isInstance := strings.Cut(filepath.Base(unit), "@")
@@ -98,11 +132,7 @@ func dropIns(unit string) (files []string) {
 			patterns = append(patterns, prefix[:i+1]+".service"+inside)
 		}
 	}
-	patterns = append(patterns, "service"+inside)
-	if top, isPackaged := strings.CutSuffix(filepath.Dir(unit), "lib/systemd/system"); isPackaged {
-		files = filesIn(strings.TrimSuffix(top, "usr/")+"etc/systemd/system", patterns...)
-	}
-	return append(files, filesIn(filepath.Dir(unit), patterns...)...)
+	return inUnitDirs(unit, append(patterns, "service"+inside)...)
 }
 
 // withDropIns returns the given units and drop-ins, and the other drop-ins that systemd would apply.
@@ -119,8 +149,11 @@ func (m *member) withDropIns() []File {
 			files = append(files, m.readBeside(name, "systemd"))
 		}
 	}
+	if all := inUnitDirs(unit, filepath.Base(unit)); len(all) > 1 && isRead(unit) && !sameFile(all[0], unit) {
+		m.warn("%s is not read, although systemd prefers it to the given unit", printable(all[0]))
+	}
 	ofInstances := strings.Replace(filepath.Base(unit), "@.", "@?*.", 1) + ".d/[^.]*.conf"
-	for _, name := range slices.DeleteFunc(filesIn(filepath.Dir(unit), filepath.Base(unit), ofInstances), isRead) {
+	for _, name := range slices.DeleteFunc(inUnitDirs(unit, filepath.Base(unit), ofInstances), isRead) {
 		m.warn("%s is not read; if it applies to this member, add it with --server-config", printable(name))
 	}
 	return files

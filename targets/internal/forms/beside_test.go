@@ -1,6 +1,20 @@
 package forms
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAMaskedDropInIsEmpty(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "1.conf")
+	require.NoError(t, os.Symlink(os.DevNull, link))
+	text, err := readNamedFile(link)
+	require.NoError(t, err)
+	require.Empty(t, text)
+}
 
 func TestOverrideFiles(t *testing.T) {
 	const base = "\n== compose.yaml\n" + services + "environment: {A: 1}"
@@ -14,6 +28,10 @@ func TestOverrideFiles(t *testing.T) {
 		"another choice": {
 			text: base + setting("prod.yaml", "A=3") + setting("+compose.override.yml", "A=2"),
 			env:  "A=3", warning: "compose.override.yml is not read",
+		},
+		"reversed": {text: setting("compose.override.yml", "A=2") + base, env: "A=1", warning: "compose.yaml overrides"},
+		"COMPOSE_FILE with one name twice": {
+			text: base + "\n== +.env\nCOMPOSE_FILE=compose.yaml:b/compose.yaml", env: "A=1", warning: "b/compose.yaml is not read",
 		},
 		"without services": {text: base + "\n== +compose.override.yml\nvolumes: {a: {}}", env: "A=1", warning: "was read"},
 		"broken":           {text: base + "\n== +compose.override.yml\nservices: [", problem: "compose.override.yml"},
@@ -46,8 +64,21 @@ func TestDropIns(t *testing.T) {
 			text: unit("usr/lib/systemd/system/etcd.service") + dropIn("+etc/systemd/system/etcd.service.d/1.conf", "A=1"),
 			env:  "A=1", warning: "was read",
 		},
-		"an instance":    {text: unit("etcd@.service") + dropIn("+etcd@1.service.d/1.conf", "A=1"), warning: "1.conf is not read"},
-		"given too":      {text: unit("etcd.service") + dropIn("etcd.service.d/1.conf", "A=1"), env: "A=1"},
-		"without a unit": {text: unit("+etcd.service") + dropIn("etcd.service.d/1.conf", "A=1"), env: "A=1", warning: "etcd.service is not read"},
+		"packaged drop-ins": {
+			text: unit("etc/systemd/system/etcd.service") + dropIn("+run/systemd/system/etcd.service.d/1.conf", "A=1") +
+				dropIn("+usr/lib/systemd/system/etcd.service.d/1.conf", "A=2") + dropIn("+lib/systemd/system/etcd.service.d/2.conf", "B=1"),
+			env: "A=1|B=1", warning: "was read",
+		},
+		"a replaced unit": {
+			text: unit("lib/systemd/system/etcd.service") + unit("+etc/systemd/system/etcd.service"), warning: "systemd prefers it",
+		},
+		"ExecStartPre": {
+			text: unit("etcd.service") + " --config-file=/a\nExecStartPre=/bin/render /a", args: "--config-file=/a", warning: "ExecStartPre",
+		},
+		"a usual ExecStartPre":       {text: unit("etcd.service") + " --config-file=/a\nExecStartPre=-/bin/mkdir /d", args: "--config-file=/a"},
+		"ExecStartPre without files": {text: unit("etcd.service") + "\nExecStartPre=/bin/render /a"},
+		"an instance":                {text: unit("etcd@.service") + dropIn("+etcd@1.service.d/1.conf", "A=1"), warning: "1.conf is not read"},
+		"given too":                  {text: unit("etcd.service") + dropIn("etcd.service.d/1.conf", "A=1"), env: "A=1"},
+		"without a unit":             {text: unit("+etcd.service") + dropIn("etcd.service.d/1.conf", "A=1"), env: "A=1", warning: "etcd.service is not read"},
 	})
 }

@@ -44,8 +44,13 @@ func (r *reader) addChart(name, text string) error {
 }
 
 func (r *reader) addDocument(name string, line int, text string) error {
-	// Definitions are most of a large chart, and no Pod can refer to one.
-	if kind := topLevelKind.FindStringSubmatch(text); kind != nil && kind[1] == "CustomResourceDefinition" {
+	_, tooLarge := yamlfile.Text(name, []byte(text))
+	switch kind := topLevelKind.FindStringSubmatch(text); {
+	case kind == nil:
+	case kind[1] == "CustomResourceDefinition": // these are most of a large chart, and no Pod can refer to one
+		text = "kind: " + kind[1]
+	case tooLarge != nil && (kind[1] == "ConfigMap" || kind[1] == "Secret"): // such as one of dashboards
+		r.skipped = append(r.skipped, fmt.Sprintf("%v in the %s at line %d, which is skipped", tooLarge, kind[1], line))
 		text = "kind: " + kind[1]
 	}
 	documents, err := yamlfile.ParseAll("", []byte(text))

@@ -33,6 +33,8 @@ func TestLargeCharts(t *testing.T) {
 		"several megabytes":  {text: chart, args: "--a"},
 		"from PowerShell":    {text: utf16, args: "--a"},
 		"a large definition": {text: "kind: CustomResourceDefinition\n" + padding + pod, args: "--a"},
+		"a large ConfigMap":  {text: "kind: ConfigMap\n" + padding + pod, args: "--a", warning: "512 KiB in the ConfigMap at line 1"},
+		"large JSON":         {text: `{"apiVersion": "v1", "a": "` + strings.Repeat("a", 1<<20) + `"}`, problem: "512 KiB; give only"},
 		"a large workload":   {text: pod + padding, problem: "file:1: .*limit of 512 KiB; give only"},
 		"lines":              {text: filler("Role", 6) + "---\n" + podWith("command: etcd"), problem: "file:18028: command"},
 		"a template":         {text: filler("Role", 6) + "---\na: {{ .Values.a }}: b\n", problem: "unrendered Helm template"},

@@ -73,14 +73,16 @@ func (r *reader) choose(all []candidate) *member {
 	}
 
 	servers := prefer(all, isServer)
-	if r.server.IsMember != nil {
-		servers = prefer(servers, func(c candidate) bool { return r.server.IsMember(c.Launch) })
-	}
-	members := prefer(servers, func(c candidate) bool { return c.isPreferred })
-	members = prefer(members, func(c candidate) bool {
+	isComplete := func(c candidate) bool {
 		_, complete := c.settings()
 		return complete
-	})
+	}
+	if r.server.IsMember != nil {
+		isMember := func(c candidate) bool { return r.server.IsMember(c.Launch) }
+		mayBeMember := func(c candidate) bool { return isMember(c) || !isComplete(c) }
+		servers = prefer(prefer(servers, mayBeMember), isMember)
+	}
+	members := prefer(prefer(servers, func(c candidate) bool { return c.isPreferred }), isComplete)
 	tested := members[0]
 	if len(members) < len(servers) {
 		others := slices.DeleteFunc(servers, func(c candidate) bool { return slices.Contains(members, c) })

@@ -52,22 +52,41 @@ func (m *member) run(argv []Value, env environment, alone bool) {
 		m.runEnv(args, env, alone)
 	case slices.Contains(engines, name):
 		m.runEngine(args, env, alone)
-	case isEntryPoint(name) && len(args) > 0 && args[0].Text == m.server.Subcommand:
-		m.InContainer = true
-		m.EntryPoint = true
-		m.ByEntryPoint = true
-		m.call(args, env, argv[0].Place)
-	case isEntryPoint(name), slices.Contains(wrappers, name):
-		m.InContainer = m.InContainer || isEntryPoint(name)
-		m.EntryPoint = m.EntryPoint || isEntryPoint(name)
+	case isEntryPoint(name):
+		m.runEntryPoint(argv[0], args, env, alone)
+	case slices.Contains(wrappers, name):
 		m.runWrapper(name, args, env, alone)
 	case alone:
 		m.guessed = true
 		m.runWrapper(name, args, env, alone)
+		if len(m.calls) > 0 {
+			m.warn(unreadProgram, argv[0].Place, printable(name))
+		}
 	}
 }
 
+const unreadProgram = "%s: %s is not read; if it is a script that changes settings, add it with --server-config"
+
 func isEntryPoint(name string) bool { return strings.Contains(name, "entrypoint") }
+
+// runEntryPoint follows an entry point that was not given. It is taken for the image's, unless a mount supplies it.
+func (m *member) runEntryPoint(script Value, args []Value, env environment, alone bool) {
+	isOfImage := true
+	for name := path.Clean(script.Text); len(name) > 1 && isOfImage; name = path.Dir(name) {
+		if _, isMounted := m.Unread[name]; isMounted || !m.spend(len(name), script.Place) {
+			m.warn(unreadProgram, script.Place, printable(path.Base(script.Text)))
+			isOfImage = false
+		}
+	}
+	m.InContainer = true
+	m.EntryPoint = m.EntryPoint || isOfImage
+	if len(args) > 0 && args[0].Text == m.server.Subcommand {
+		m.ByEntryPoint = isOfImage
+		m.call(args, env, script.Place)
+	} else {
+		m.runWrapper(path.Base(script.Text), args, env, alone)
+	}
+}
 
 func (m *member) call(args []Value, env environment, place string) {
 	c := call{slices.Clone(args), m.clone(env), m.gaps, place}
@@ -354,10 +373,7 @@ func (m *member) mountHostPath(source Value, target string) {
 		m.Mounted[target] = script
 		return
 	}
-	onHost := path.Clean(source.Text)
-	if !path.IsAbs(onHost) {
-		onHost, _ = filepath.Abs(filepath.Join(m.dir, onHost))
-	}
+	onHost, _ := filepath.Abs(m.inProject(source.Text))
 	m.HostPaths[onHost] = true
 	m.Unread[target] = Mount{printable(source.Text), source.Place, onHost}
 }

@@ -168,12 +168,16 @@ func lastOf(layers []*yamlfile.Node, key string) *yamlfile.Node {
 	return values[len(values)-1]
 }
 
+// textAt returns the interpolated text of a node, which may be nil.
+func (m *member) textAt(p project, n *yamlfile.Node) string {
+	return m.interpolate(Value{Text: n.TextAt(), Place: m.place}, p.vars).Text
+}
+
 // startService follows a service's command, and reports whether that names a program.
 func (m *member) startService(p project, layers []*yamlfile.Node) (explicit bool) {
 	m.place = placeOf(layers[0])
-	if image := lastOf(layers, "image"); image != nil {
-		m.Image = m.interpolate(valueOf(image), p.vars).Text
-	}
+	m.Image = m.textAt(p, lastOf(layers, "image"))
+	m.WorkDir = m.textAt(p, lastOf(layers, "working_dir"))
 	env := m.serviceVariables(p, layers)
 	for _, section := range [][2]string{{"configs", "/"}, {"secrets", "/run/secrets"}} {
 		for _, list := range valuesOf(layers, section[0]) {
@@ -300,9 +304,7 @@ func (m *member) readServiceEnvFile(name string, entry *yamlfile.Node, env, visi
 	if entry.TextAt("format") == "raw" {
 		read = func(file File) { m.readDockerEnvFile(env, file, visible) }
 	}
-	if !filepath.IsAbs(name) {
-		name = filepath.Join(m.dir, name)
-	}
+	name = m.inProject(name)
 	if given := m.envFilesNamed(name); len(given) > 0 {
 		exact := slices.IndexFunc(given, func(f File) bool { return filepath.Clean(f.Name) == name })
 		m.readEnvFile(given[max(exact, 0)], read)
@@ -323,20 +325,21 @@ func (m *member) readServiceEnvFile(name string, entry *yamlfile.Node, env, visi
 }
 
 func (m *member) mountServiceVolume(p project, volume *yamlfile.Node) {
+	target := m.textAt(p, volume.Get("target"))
 	switch source := volume.Get("source"); {
 	case volume.Is(yamlfile.Scalar):
 		m.mountVolume(m.interpolate(valueOf(volume), p.vars))
 	case source != nil && volume.TextAt("type") != "volume":
-		m.mountHostPath(m.interpolate(valueOf(source), p.vars), volume.TextAt("target"))
+		m.mountHostPath(m.interpolate(valueOf(source), p.vars), target)
 	case source != nil:
-		m.mountUnread("the volume "+printable(source.Text), placeOf(source), volume.TextAt("target"))
+		m.mountUnread("the volume "+printable(source.Text), placeOf(source), target)
 	}
 }
 
 // mountConfig mounts an entry of the section configs or secrets, by default in a directory.
 func (m *member) mountConfig(p project, section, dir string, entry *yamlfile.Node) {
 	name := cmp.Or(entry.Text, entry.TextAt("source"))
-	target := path.Clean(cmp.Or(entry.TextAt("target"), name))
+	target := path.Clean(cmp.Or(m.textAt(p, entry.Get("target")), name))
 	if !path.IsAbs(target) {
 		target = path.Join(dir, target)
 	}

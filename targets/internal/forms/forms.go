@@ -29,8 +29,9 @@ type reader struct {
 	// expansion and work are what all members have used of their limits. Reading stops once exceeded is set.
 	expansion, work int
 	exceeded        error
-	// values counts those of large manifests.
-	values int
+	// values counts those of large manifests, and skipped has a warning for each document that is too large.
+	values  int
+	skipped []string
 }
 
 const (
@@ -75,10 +76,12 @@ func Recognizes(name string, content []byte, server Server) bool {
 func (r *reader) add(name string, content []byte) error {
 	text, err := yamlfile.Text(name, content)
 	if err != nil {
-		if text := decode(content); topLevelKind.MatchString(text) {
+		switch text := decode(content); {
+		case topLevelKind.MatchString(text):
 			return r.addChart(name, text)
-		}
-		if Recognizes(name, content, r.server) {
+		case strings.Contains(text, `"apiVersion"`):
+			return fmt.Errorf("%w; %s", err, giveWorkload)
+		case Recognizes(name, content, r.server):
 			return err
 		}
 		r.own = append(r.own, File{name, string(content)}) // the server's files have their own limits
@@ -128,6 +131,7 @@ func (r *reader) read() (Launch, []error) {
 		}
 	}
 	m.Own = r.own
+	m.Warnings = append(m.Warnings, r.skipped...)
 	return m.Launch, m.problems
 }
 

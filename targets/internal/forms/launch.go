@@ -40,9 +40,9 @@ type Launch struct {
 	Unread map[string]Mount
 	// HostPaths is the set of paths that any container of the deployment mounts from its host.
 	HostPaths map[string]bool
-	// InContainer says that the server runs in an image. Image is its name, if that is known.
-	InContainer bool
-	Image       string
+	// InContainer says that the server runs in an image. Image and WorkDir are set if the files name them.
+	InContainer    bool
+	Image, WorkDir string
 	// EntryPoint says that the image's entry point runs. ByEntryPoint says that it also builds the server's command, and
 	// so may add arguments.
 	EntryPoint, ByEntryPoint bool

@@ -113,6 +113,7 @@ func (r *reader) isCustomResource(resource *yamlfile.Node) bool {
 func (m *member) startPod(p pod, container *yamlfile.Node, inherited []File) (explicit bool) {
 	m.place = placeOf(container)
 	m.Image = container.TextAt("image")
+	m.WorkDir = container.TextAt("workingDir")
 	env := environment{}
 	m.inherit(env, inherited)
 	for _, source := range m.list(container, "envFrom", yamlfile.Mapping) {

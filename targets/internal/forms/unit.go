@@ -22,6 +22,7 @@ import (
 // A service is what a unit and its drop-ins say about the start of a process.
 type service struct {
 	command, unset, passed []Value
+	before                 []Value // the commands of ExecStartPre
 	envFiles               []string
 }
 
@@ -56,8 +57,20 @@ func (m *member) startUnit(env environment, inherited []File) {
 		m.startWithoutCommand(env)
 		return
 	}
-	m.run(m.expandCommand(s.command, env), env, true)
+	argv := m.expandCommand(s.command, env)
+	m.run(argv, env, true)
+
+	readsFiles := len(s.envFiles) > 0 || strings.Contains(join(argv, " ", "").Text, "-config")
+	for _, command := range s.before {
+		if readsFiles && !writesNoSettings.MatchString(command.Text) {
+			m.warn("%s: ExecStartPre is not followed; if it writes settings, give the files that result", command.Place)
+		}
+	}
 }
+
+// writesNoSettings matches the usual commands that prepare a start.
+var writesNoSettings = regexp.MustCompile(
+	`^[-+!:@]*(\S*/)?(chgrp|chmod|chown|ionice|mkdir|rm|setcap|sleep|test|touch|\w+ (kill|pull|rm|stop|validate))\s`)
 
 // readUnit reads a unit or one of its drop-ins. An empty value resets an option.
 func (m *member) readUnit(file File, s *service, env environment) {
@@ -91,6 +104,10 @@ func (m *member) readUnit(file File, s *service, env environment) {
 		case o.Name == "ExecStart":
 			m.place = file.Name
 			s.command = extend(nil)
+		case o.Name == "ExecStartPre" && value.Text == "":
+			s.before = nil
+		case o.Name == "ExecStartPre":
+			s.before = append(s.before, value)
 		case o.Name == "UnsetEnvironment":
 			s.unset = extend(s.unset)
 		case o.Name == "PassEnvironment":
@@ -308,7 +325,7 @@ func inOrderOf(paths []string, files []File) []File {
 
 // readNamedFile reads a file that another file names. A pipe or a device might never end.
 func readNamedFile(path string) (string, error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() && path != os.DevNull {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() && !sameFile(path, os.DevNull) {
 		return "", fmt.Errorf("%s is not a regular file", printable(path))
 	}
 	return yamlfile.ReadText(path)
