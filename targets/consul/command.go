@@ -108,7 +108,11 @@ func (r *deploymentReader) merge(own []forms.File, versions []string) deploy.Tre
 
 	given := deploy.Tree{}
 	for _, f := range r.files {
-		overlay(given, r.parse(f, versions), false)
+		one := r.parse(f, versions)
+		if a, b := given.Text("node_name"), one.Text("node_name"); a != b && a != "" && b != "" {
+			r.warn("%s has another node_name than a file that it is merged with; give one member's files", f.Name)
+		}
+		overlay(given, one, false)
 	}
 	overlay(given, r.fromFlags, false)
 	for _, f := range r.fragments {
@@ -146,7 +150,7 @@ func readDeployment(paths, versions []string) (deploy.Tree, userConfig, error) {
 	given := r.merge(own, versions)
 	runsDefault := r.launch.ByEntryPoint && len(r.launch.Args) == 0
 	switch {
-	case runsDefault && r.hasOfficialImage():
+	case runsDefault && officialImage.MatchString(r.launch.Image):
 		r.problems = append(r.problems, errors.New("the container has no command, so Consul's image runs agent -dev, "+
 			"and a server in development mode keeps no data; write out the command, such as agent -server"))
 	case len(given) == 0 && len(r.warnings) > 0 && errors.Join(r.problems...) == nil:
@@ -228,6 +232,9 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 	key := keyOf(name)
 	switch name {
 	case "config-file", "config-dir":
+		if !strings.HasPrefix(v.Text, "/") && v.Unknown == "" && r.launch.WorkDir != "" {
+			v.Text = r.launch.WorkDir + "/" + v.Text
+		}
 		r.places = append(r.places, configPlace{v, name == "config-dir"})
 		return nil
 	case "hcl":

@@ -6,6 +6,7 @@ import (
 	"maps"
 	pathpkg "path" // this package has a function path
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -39,9 +40,8 @@ func (r *deploymentReader) variable(name string) forms.Variable {
 	return forms.Variable{}
 }
 
-func (r *deploymentReader) hasOfficialImage() bool {
-	return agent(nil).HasImage(r.launch.Image) && !strings.Contains(r.launch.Image, "bitnami")
-}
+// officialImage matches HashiCorp's images, also in a mirror. Any other may have its own files and command.
+var officialImage = regexp.MustCompile(`(^|^docker\.io/|(^|/)(hashicorp|library)/)consul(-enterprise)?(-fips)?($|[:@])`)
 
 // imageDir returns the directory that the image's entry point gives to the agent.
 func (r *deploymentReader) imageDir() string {
@@ -131,7 +131,8 @@ func (r *deploymentReader) sources(known map[string]forms.File) (all []source) {
 		}
 		if whole.Name == "" { // it is on the host, or in the image
 			isOfImage := r.launch.InContainer && place == r.imageDir()
-			if isOfImage && r.hasOfficialImage() || r.launch.InContainer && isKnown { // nothing else is there
+			isEmpty := isOfImage && officialImage.MatchString(r.launch.Image)
+			if isEmpty || r.launch.InContainer && isKnown { // nothing else is there
 				continue
 			}
 			whole.isOptional = isOfImage || isKnown
@@ -181,7 +182,9 @@ func (r *deploymentReader) placeOwn(own []forms.File, files map[string]forms.Fil
 		if s.isDir {
 			s.target = pathpkg.Join(s.target, filepath.Base(f.Name))
 		}
-		if _, isTaken := files[s.target]; !isTaken {
+		_, isTaken := files[s.target]
+		_, isMountPoint := r.launch.Unread[s.target]
+		if isHidden := s.isDir && isMountPoint; !isTaken && !isHidden {
 			files[s.target] = f
 			rest = slices.DeleteFunc(rest, func(other forms.File) bool { return other == f })
 		}
@@ -201,7 +204,11 @@ func (r *deploymentReader) placeOwn(own []forms.File, files map[string]forms.Fil
 		if len(found) == 0 {
 			missing = append(missing, s)
 		} else if s.isDir {
-			siblings, _ := configFiles(filepath.Dir(found[0].Name))
+			dir := filepath.Dir(found[0].Name)
+			if whole, _ := filepath.Abs(dir); isDir(s.Path) && whole != s.Path {
+				r.warn("%s is tested as if it came from %s", found[0].Name, s.Name)
+			}
+			siblings, _ := configFiles(dir)
 			for _, name := range siblings {
 				if !slices.ContainsFunc(own, func(f forms.File) bool { return filepath.Clean(f.Name) == name }) {
 					r.reportUnread(name)

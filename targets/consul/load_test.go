@@ -59,7 +59,29 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 		"an init container": {
 			pod(mount, "volumes: [{name: v, emptyDir: {}}]\n  initContainers: [{name: i, volumeMounts: [{name: v}]}]"), "", "init container i",
 		},
-		"bootstrap of one": {"a.hcl\nbootstrap = true\nbootstrap_expect = 1", "", "^$"},
+		"a hidden file": {
+			compose + service("a", "command: agent -server, volumes: ['./c:/consul/config', './x.json:/consul/config/s.json']") + file("c/s.json", 1),
+			"", "c/s.json is not tested",
+		},
+		"a working directory": {
+			compose + service("a", "working_dir: /w, command: consul agent -config-dir=., volumes: ['./c:/w']") + file("c/a.json", 1), "1", "^$",
+		},
+		"a variable as target": {
+			compose + service("a", "command: agent -server, volumes: [{type: bind, source: ./c, target: '${D:-/consul/config}'}]") + file("c/a.json", 1),
+			"1", "^$",
+		},
+		"a mounted entry point": {
+			compose + service("a", local+"entrypoint: /s/entrypoint.sh, command: agent -server, volumes: ['./s:/s']"),
+			"", "entrypoint.sh is not read.*LOCAL_CONFIG is not",
+		},
+		"an unknown wrapper": {"consul.service\n[Service]\nExecStart=/w.sh consul agent -server -data-dir=/d", "", "w.sh is not read"},
+		"another directory":  {compose + mounting("a", "./a/c:/consul/config") + file("+a/c/s.json", 1) + file("b/c/s.json", 2), "2", "as if it came from a/c"},
+		"an own image":       {compose + " {a: {image: example.com/infra/consul, command: agent}}" + file("a.json", 1), "1", "as if it came from /consul/config"},
+		"a client first": {
+			compose + service("a", "command: agent") + service("b", "command: agent, volumes: ['./b:/consul/config']"), "refused", "would read b;",
+		},
+		"two members' files": {"a.hcl\nnode_name = \"a\"\n== b.hcl\nnode_name = \"b\"", "", "b.hcl has another node_name"},
+		"bootstrap of one":   {"a.hcl\nbootstrap = true\nbootstrap_expect = 1", "", "^$"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
