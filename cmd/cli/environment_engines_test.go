@@ -39,7 +39,7 @@ func TestEnvironmentNewerEngines(t *testing.T) {
 		i.sunder(child.Valid, "build", "etcd", "consul")
 	}
 
-	for _, engine := range []string{"docker", "containerd", "podman"} {
+	for _, engine := range []string{"moby", "podman", "containerd", "docker"} {
 		t.Run(engine, func(t *testing.T) {
 			if !isolated(t) {
 				return
