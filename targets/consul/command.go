@@ -232,9 +232,7 @@ func (r *deploymentReader) addFlag(name string, v forms.Value) error {
 	key := keyOf(name)
 	switch name {
 	case "config-file", "config-dir":
-		if !strings.HasPrefix(v.Text, "/") && v.Unknown == "" && r.launch.WorkDir != "" {
-			v.Text = r.launch.WorkDir + "/" + v.Text
-		}
+		v.Text = r.launch.Resolve(v)
 		r.places = append(r.places, configPlace{v, name == "config-dir"})
 		return nil
 	case "hcl":

@@ -73,7 +73,7 @@ func (r *deploymentReader) load(own []forms.File) {
 
 	for _, place := range r.places {
 		for _, name := range slices.Sorted(maps.Keys(files)) {
-			if r.loads(pathpkg.Clean(place.Text), name) {
+			if r.loads(place.Text, name) {
 				r.files = slices.DeleteFunc(r.files, func(f forms.File) bool { return f == files[name] })
 				r.files = append(r.files, files[name])
 			}
@@ -111,22 +111,15 @@ func (r *deploymentReader) sources(known map[string]forms.File) (all []source) {
 	targets := slices.Sorted(maps.Keys(r.launch.Unread))
 	names := slices.Collect(maps.Keys(known))
 	for _, p := range r.places {
-		place := pathpkg.Clean(p.Text)
+		place := p.Text
 		name := strings.ReplaceAll(place, forms.Placeholder, "...")
 		isKnown := slices.ContainsFunc(names, func(f string) bool { return r.loads(place, f) })
 		whole := source{target: place, isDir: !isConfigFile(place) && (p.isDir || pathpkg.Ext(place) == ".d")}
-		for _, target := range targets { // a deeper mount comes later, and hides the others
-			mount := r.launch.Unread[target]
-			switch rest, isAbove := strings.CutPrefix(place+"/", target+"/"); {
-			case isAbove && mount.Path != "":
-				mount.Name = pathpkg.Join(mount.Name, rest)
-				mount.Path = pathpkg.Join(mount.Path, rest)
-				whole.Mount = mount
-			case isAbove:
-				whole.Mount = mount
-			case r.loads(place, target):
+		whole.Mount = r.launch.MountAt(place)
+		for _, target := range targets {
+			if target != place && r.loads(place, target) {
 				isKnown = true
-				all = append(all, source{Mount: mount, target: target})
+				all = append(all, source{Mount: r.launch.Unread[target], target: target})
 			}
 		}
 		if whole.Name == "" { // it is on the host, or in the image
@@ -145,37 +138,13 @@ func (r *deploymentReader) sources(known map[string]forms.File) (all []source) {
 	return all
 }
 
-// likeness returns the most elements at the end of a file's path that agree with one of some paths, or with an entry of
-// such a directory.
-func likeness(file string, others ...string) (most int) {
-	file, _ = filepath.Abs(file)
-	for _, other := range others {
-		most = max(most, commonEnd(file, other))
-		if n := commonEnd(filepath.Dir(file), other); n > 0 {
-			most = max(most, n+1)
-		}
-	}
-	return most
-}
-
-func commonEnd(a, b string) int {
-	if a == "/" || pathpkg.Base(a) != pathpkg.Base(b) {
-		return 0
-	}
-	return 1 + commonEnd(pathpkg.Dir(a), pathpkg.Dir(b))
-}
-
-// placeOwn adds the user's files where the agent has them. Users give copies, so a file belongs to the source whose
-// path ends most like its own. It returns the files without a source, and the sources without a file.
+// placeOwn adds the user's files where the agent has them. It returns the files without a source, and the sources
+// without a file.
 func (r *deploymentReader) placeOwn(own []forms.File, files map[string]forms.File) ([]forms.File, []source) {
 	sources := r.sources(files)
-	all := slices.Collect(maps.Keys(r.launch.HostPaths)) // also those of other members and clients
+	var all []string
 	for _, s := range sources {
 		all = append(all, cmp.Or(s.Path, s.target))
-	}
-	best := map[string]int{}
-	for _, f := range own {
-		best[f.Name] = likeness(f.Name, all...)
 	}
 	rest := slices.Clone(own)
 	put := func(f forms.File, s source) {
@@ -192,14 +161,9 @@ func (r *deploymentReader) placeOwn(own []forms.File, files map[string]forms.Fil
 
 	var missing []source
 	for _, s := range sources {
-		found := slices.DeleteFunc(slices.Clone(own), func(f forms.File) bool {
-			return likeness(f.Name, cmp.Or(s.Path, s.target)) < max(1, best[f.Name])
-		})
-		slices.SortStableFunc(found, func(a, b forms.File) int { return best[b.Name] - best[a.Name] })
+		found, _ := r.launch.Copies(own, cmp.Or(s.Path, s.target), all...)
 		for _, f := range found {
-			if best[f.Name] == best[found[0].Name] {
-				put(f, s)
-			}
+			put(f, s)
 		}
 		if len(found) == 0 {
 			missing = append(missing, s)
@@ -218,7 +182,7 @@ func (r *deploymentReader) placeOwn(own []forms.File, files map[string]forms.Fil
 	}
 
 	// Files that resemble no source stand for the first that may have any names.
-	loose := slices.DeleteFunc(slices.Clone(rest), func(f forms.File) bool { return best[f.Name] > 0 })
+	_, loose := r.launch.Copies(rest, "", all...)
 	i := slices.IndexFunc(missing, func(s source) bool {
 		return s.isDir && !isDir(s.Path) || s.Path == "" && len(loose) == 1 && len(sources) == 1
 	})

@@ -1,11 +1,15 @@
 package etcd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/agnivade/levenshtein"
@@ -74,6 +78,7 @@ func readConfig(paths, versions []string, auth bool) (*config, error) {
 		PerMember: slices.Concat(placedSettings, deploy.Filter{"*-urls", "*-file", "wal-dir"}),
 		Identity:  deploy.Filter{"initial-cluster", "initial-cluster-token", "discovery*"},
 		IsSwitch:  func(flag string) bool { return knownFlags[flag].kind == boolKind },
+		ReadsOwn:  readsOwn,
 	})
 	c := &config{auth: auth, incomplete: launch.Incomplete, leftOut: launch.LeftOut, warnings: launch.Warnings}
 	for _, name := range versions {
@@ -104,27 +109,71 @@ func readConfig(paths, versions []string, auth bool) (*config, error) {
 	return c, deploy.Join(problems)
 }
 
+// configSetting returns the setting that names etcd's YAML file, or nil. The last flag takes precedence.
+func configSetting(settings []setting) (named *setting) {
+	for i, s := range settings {
+		overridesFlag := s.form == asFlag && named != nil && named.form == asFlag
+		if s.flag == "config-file" && (s.Text != "" || overridesFlag) {
+			named = &settings[i]
+		}
+	}
+	if named == nil || named.Text == "" {
+		return nil
+	}
+	return named
+}
+
+// readsOwn reports whether a member's YAML file is among those that the user gave.
+func readsOwn(launch forms.Launch) bool {
+	flags, _ := readArgs(launch.Args)
+	named := configSetting(slices.Concat(readVariables(launch.Env), flags))
+	if named == nil {
+		return false
+	}
+	name := launch.Resolve(named.Value)
+	found, _ := launch.Copies(launch.Own, cmp.Or(launch.MountAt(name).Path, name))
+	return len(found) > 0
+}
+
+// filesAt returns the files that stand for a path of the tested member, and warns of the other given ones.
+func (c *config) filesAt(launch forms.Launch, name string) ([]forms.File, error) {
+	mount := launch.MountAt(name)
+	source := cmp.Or(mount.Name, strconv.Quote(strings.ReplaceAll(name, forms.Placeholder, "...")))
+	files, loose := launch.Copies(launch.Own, cmp.Or(mount.Path, name))
+	isGuess := mount.Name != "" || len(files) == 0
+	if _, err := os.Stat(mount.Path); err != nil && len(files) == 0 {
+		files = loose // a renamed copy, of an original that is not on this machine
+	}
+	if file, isMounted := launch.Mounted[name]; isMounted {
+		files = []forms.File{file}
+		source = file.Name
+	}
+	for _, f := range launch.Own {
+		switch whole, _ := filepath.Abs(f.Name); {
+		case !slices.Contains(files, f):
+			c.warn("%s is not tested, because the tested member reads %s; give it without that member's files", f.Name, source)
+		case isGuess && whole != mount.Path:
+			c.warn("%s is tested as if it came from %s; if it is no copy of that, give the original", f.Name, source)
+		}
+	}
+	if len(files) == 0 {
+		return nil, fmt.Errorf("etcd would read only that file, from %s; give it to --server-config", source)
+	}
+	return files, nil
+}
+
 // collect reads the flags and variables of a launch, and its YAML file.
 func (c *config) collect(launch forms.Launch) (problems []error) {
 	flags, problems := readArgs(launch.Args)
 	c.settings = slices.Concat(readVariables(launch.Env), flags)
 
-	var named *setting // a flag takes precedence
-	for i, s := range c.settings {
-		if s.flag == "config-file" && (s.Text != "" || s.form == asFlag && named != nil && named.form == asFlag) {
-			named = &c.settings[i]
-		}
-	}
-	if named != nil && named.Text == "" {
-		named = nil
-	}
+	named := configSetting(c.settings)
 	files := launch.Own
-	if named != nil && len(files) == 0 {
-		file, mounted := launch.Mounted[named.Text]
-		if !mounted {
-			return append(problems, named.wrap(errors.New("etcd would read only that file; give it to --server-config")))
+	if named != nil {
+		var err error
+		if files, err = c.filesAt(launch, launch.Resolve(named.Value)); err != nil {
+			return append(problems, named.wrap(err))
 		}
-		files = append(files, file)
 	}
 	switch {
 	case len(files) == 0:

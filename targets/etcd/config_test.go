@@ -198,3 +198,54 @@ func TestWhatWasNotReadIsNamed(t *testing.T) {
 	_, err := deployedWith(t, deploy.Options{}, "[Service]\nEnvironmentFile=-/nonexistent/a\nExecStart=etcd")
 	require.ErrorContains(t, err, "/nonexistent/a is not on this machine")
 }
+
+func TestOnlyTheFileOfTheTestedMemberIsTested(t *testing.T) {
+	member := func(name, file, volume string) string {
+		return "\n  " + name + ": {image: etcd, working_dir: /c, command: --config-file=" + file + ", volumes: ['" + volume + "']}"
+	}
+	const compose = "compose.yaml\nservices:"
+	const one, two = "\nmax-wals: 1", "\nmax-wals: 2"
+	files := compose + member("a", "/e.yml", "./a.yml:/e.yml") + member("b", "/e.yml", "./b.yml:/e.yml")
+	dirs := compose + member("a", "e.yml", "./a:/c") + member("b", "e.yml", "./b:/c")
+	pod := "pod.yaml\nkind: Pod\nspec:\n  containers: [{name: etcd, args: [--config-file=/c/e.yml], " +
+		"volumeMounts: [{name: v, mountPath: /c}]}]\n  volumes: [{name: v, "
+	// files has a name and a text for each, and one whose name begins with + is not given. said is a pattern.
+	for name, c := range map[string]struct{ files, tested, said string }{
+		"a later member":  {files + "\n== b.yml" + two, "2", "^service b is tested, and not service a$"},
+		"all members":     {files + "\n== b.yml" + two + "\n== a.yml" + one, "1", "^b.yml is not tested.*reads ./a.yml"},
+		"no member":       {files + "\n== +a.yml" + one + "\n== z.yml" + two, "refused", "from ./a.yml; give it"},
+		"a renamed copy":  {files + "\n== z.yml" + two, "2", "z.yml is tested as if it came from ./a.yml"},
+		"directories":     {dirs + "\n== b/e.yml" + two, "2", "^service b is tested, and not service a$"},
+		"an unclear copy": {dirs + "\n== e.yml" + two, "2", "as if it came from a/e.yml"},
+		"one directory":   {compose + member("a", "a.yml", "./c:/c") + member("b", "b.yml", "./c:/c") + "\n== c/b.yml" + two, "2", "^service b is"},
+		"a common file":   {compose + member("a", "e.yml", "./c:/c") + member("b", "e.yml", "./c:/c") + "\n== c/e.yml" + one, "1", "^$"},
+		"a Secret":        {pod + "secret: {secretName: s}}]\n== e.yml" + one, "1", "as if it came from the Secret s"},
+		"a unit":          {"etcd.service\n" + unit + "--config-file=/etc/e.yml\n== e.yml" + one, "1", "^$"},
+		"a ConfigMap": {
+			pod + "configMap: {name: m}}]\n---\nkind: ConfigMap\nmetadata: {name: m}\ndata: {e.yml: 'max-wals: 1'}\n== z.yml" + two,
+			"1", "z.yml is not tested",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			var paths []string
+			for part := range strings.SplitSeq(c.files, "\n== ") {
+				name, text, _ := strings.Cut(part, "\n")
+				name, hidden := strings.CutPrefix(name, "+")
+				require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
+				require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+				if !hidden {
+					paths = append(paths, name)
+				}
+			}
+			config, err := readConfig(paths, []string{DefaultVersion}, false)
+			if c.tested == "refused" {
+				require.ErrorContains(t, err, c.said)
+				return
+			}
+			require.NoError(t, err)
+			require.Equal(t, c.tested, config.text("max-wals"))
+			require.Regexp(t, c.said, strings.Join(config.warnings, "|"))
+		})
+	}
+}

@@ -82,7 +82,11 @@ func (r *reader) choose(all []candidate) *member {
 		mayBeMember := func(c candidate) bool { return isMember(c) || !isComplete(c) }
 		servers = prefer(prefer(servers, mayBeMember), isMember)
 	}
-	members := prefer(prefer(servers, func(c candidate) bool { return c.isPreferred }), isComplete)
+	members := servers
+	if r.server.ReadsOwn != nil {
+		members = prefer(members, func(c candidate) bool { return r.server.ReadsOwn(c.Launch) })
+	}
+	members = prefer(prefer(members, func(c candidate) bool { return c.isPreferred }), isComplete)
 	tested := members[0]
 	if len(members) < len(servers) {
 		others := slices.DeleteFunc(servers, func(c candidate) bool { return slices.Contains(members, c) })

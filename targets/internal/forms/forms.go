@@ -130,7 +130,6 @@ func (r *reader) read() (Launch, []error) {
 			m.problem("%s: no command in the other files runs a script of this name", script.Name)
 		}
 	}
-	m.Own = r.own
 	m.Warnings = append(m.Warnings, r.skipped...)
 	return m.Launch, m.problems
 }

@@ -25,6 +25,8 @@ type Server struct {
 	IsMember func(Launch) bool
 	// Settings, if set, returns what a member gets from its flags and files, and whether all those files are known.
 	Settings func(Launch) (_ map[string]string, complete bool)
+	// ReadsOwn, if set, reports whether a member reads one of [Launch.Own]. Such a member is tested before the others.
+	ReadsOwn func(Launch) bool
 }
 
 // A Launch is how the files start one server.
@@ -53,14 +55,6 @@ type Launch struct {
 	// Incomplete says that the files refer to variables or arguments that they do not have. A warning names those.
 	Incomplete bool
 	Warnings   []string
-}
-
-// A Mount is a source of files whose content the deployment does not show.
-type Mount struct {
-	// Name is for messages, such as "./conf" or "the Secret a at /b". Place is as in [Value].
-	Name, Place string
-	// Path is set if the source is a file or directory of the host.
-	Path string
 }
 
 // ImageWarnings warns of the variables that the server ignores, but the image's entry point may turn into settings.

@@ -63,7 +63,7 @@ func (r *reader) newMember() *member {
 	}
 	return &member{
 		reader:     r,
-		Launch:     Launch{Mounted: map[string]File{}, Unread: map[string]Mount{}, HostPaths: r.hostPaths},
+		Launch:     Launch{Mounted: map[string]File{}, Unread: map[string]Mount{}, HostPaths: r.hostPaths, Own: r.own},
 		lost:       map[string]string{},
 		referenced: map[string]bool{},
 		used:       map[string]bool{},
