@@ -28,6 +28,7 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 		compose = "compose.yaml\nservices:"
 		unit    = "consul.service\n[Service]\nExecStart=consul agent -server -data-dir=/d "
 		local   = `environment: {CONSUL_LOCAL_CONFIG: '{"raft_trailing_logs": 5}'}, `
+		unset   = "\nconfigs: {c: {content: '${UNSET}'}}"
 		mount   = "args: [agent, -server], volumeMounts: [{name: v, mountPath: /consul/config}]"
 	)
 	members := compose + mounting("a", "./a:/consul/config") + mounting("b", "./b:/consul/config")
@@ -79,6 +80,14 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 		"an own image":       {compose + " {a: {image: example.com/infra/consul, command: agent}}" + file("a.json", 1), "1", "as if it came from /consul/config"},
 		"a client first": {
 			compose + service("a", "command: agent") + service("b", "command: agent, volumes: ['./b:/consul/config']"), "refused", "would read b;",
+		},
+		"a config of another service": {
+			compose + service("a", local+"command: agent -server") + service("b", "command: members, configs: [c]") + unset, "5", "^$",
+		},
+		"a config that is not loaded": {compose + service("a", local+"command: agent -server, configs: [c]") + unset, "5", "^$"},
+		"a config that is loaded": {
+			compose + service("a", "command: agent, configs: [{source: c, target: /consul/config/c.json}]") + unset,
+			"refused", "config c .which needs the variable UNSET",
 		},
 		"two members' files": {"a.hcl\nnode_name = \"a\"\n== b.hcl\nnode_name = \"b\"", "", "b.hcl has another node_name"},
 		"bootstrap of one":   {"a.hcl\nbootstrap = true\nbootstrap_expect = 1", "", "^$"},

@@ -357,7 +357,8 @@ func (m *member) mountConfig(p project, section, dir string, entry *yamlfile.Nod
 			delete(m.Unread, target)
 			m.Mounted[target] = File{fmt.Sprintf("%s (%s)", text.Place, printable(name)), text.Text}
 		} else {
-			m.problem("%s: a part of the config %s comes from %s; set it in .env", text.Place, printable(name), text.Unknown)
+			delete(m.Mounted, target) // the gap matters only if the server reads this file
+			m.mountUnread("the config "+printable(name)+" (which needs "+text.Unknown+" in .env)", text.Place, target)
 		}
 	}
 }
