@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/agnivade/levenshtein"
@@ -33,8 +32,9 @@ const (
 type config struct {
 	settings []setting
 	releases []release
-	// hasFile says that etcd has a YAML file, and therefore ignores flags and variables.
-	hasFile bool
+	// hasFile says that etcd has a YAML file, and therefore ignores flags and variables. readsOwn says that the user
+	// gave a file of that name.
+	hasFile, readsOwn bool
 	// incomplete says that the deployment has settings which sunder was not given.
 	incomplete bool
 	auth       bool
@@ -78,7 +78,11 @@ func readConfig(paths, versions []string, auth bool) (*config, error) {
 		PerMember: slices.Concat(placedSettings, deploy.Filter{"*-urls", "*-file", "wal-dir"}),
 		Identity:  deploy.Filter{"initial-cluster", "initial-cluster-token", "discovery*"},
 		IsSwitch:  func(flag string) bool { return knownFlags[flag].kind == boolKind },
-		ReadsOwn:  readsOwn,
+		ReadsOwn: func(launch forms.Launch) bool {
+			var c config
+			c.collect(launch)
+			return c.readsOwn
+		},
 	})
 	c := &config{auth: auth, incomplete: launch.Incomplete, leftOut: launch.LeftOut, warnings: launch.Warnings}
 	for _, name := range versions {
@@ -109,39 +113,13 @@ func readConfig(paths, versions []string, auth bool) (*config, error) {
 	return c, deploy.Join(problems)
 }
 
-// configSetting returns the setting that names etcd's YAML file, or nil. The last flag takes precedence.
-func configSetting(settings []setting) (named *setting) {
-	for i, s := range settings {
-		overridesFlag := s.form == asFlag && named != nil && named.form == asFlag
-		if s.flag == "config-file" && (s.Text != "" || overridesFlag) {
-			named = &settings[i]
-		}
-	}
-	if named == nil || named.Text == "" {
-		return nil
-	}
-	return named
-}
-
-// readsOwn reports whether a member's YAML file is among those that the user gave.
-func readsOwn(launch forms.Launch) bool {
-	flags, _ := readArgs(launch.Args)
-	named := configSetting(slices.Concat(readVariables(launch.Env), flags))
-	if named == nil {
-		return false
-	}
-	name := launch.Resolve(named.Value)
-	found, _ := launch.Copies(launch.Own, cmp.Or(launch.MountAt(name).Path, name))
-	return len(found) > 0
-}
-
 // filesAt returns the files that stand for a path of the tested member, and warns of the other given ones.
 func (c *config) filesAt(launch forms.Launch, name string) ([]forms.File, error) {
 	mount := launch.MountAt(name)
-	source := cmp.Or(mount.Name, strconv.Quote(strings.ReplaceAll(name, forms.Placeholder, "...")))
+	source := cmp.Or(mount.Name, "the path in --config-file")
 	files, loose := launch.Copies(launch.Own, cmp.Or(mount.Path, name))
-	isGuess := mount.Name != "" || len(files) == 0
-	if _, err := os.Stat(mount.Path); err != nil && len(files) == 0 {
+	c.readsOwn = len(files) > 0
+	if _, err := os.Stat(mount.Path); err != nil && !c.readsOwn {
 		files = loose // a renamed copy, of an original that is not on this machine
 	}
 	if file, isMounted := launch.Mounted[name]; isMounted {
@@ -151,13 +129,13 @@ func (c *config) filesAt(launch forms.Launch, name string) ([]forms.File, error)
 	for _, f := range launch.Own {
 		switch whole, _ := filepath.Abs(f.Name); {
 		case !slices.Contains(files, f):
-			c.warn("%s is not tested, because the tested member reads %s; give it without that member's files", f.Name, source)
-		case isGuess && whole != mount.Path:
+			c.warn("%s is not tested, because the tested member reads %s; give one member's files", f.Name, source)
+		case whole != mount.Path && (mount.Name != "" || !c.readsOwn):
 			c.warn("%s is tested as if it came from %s; if it is no copy of that, give the original", f.Name, source)
 		}
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("etcd would read only that file, from %s; give it to --server-config", source)
+		return nil, fmt.Errorf("etcd would read only that file; give %s to --server-config", cmp.Or(mount.Name, "it"))
 	}
 	return files, nil
 }
@@ -167,7 +145,15 @@ func (c *config) collect(launch forms.Launch) (problems []error) {
 	flags, problems := readArgs(launch.Args)
 	c.settings = slices.Concat(readVariables(launch.Env), flags)
 
-	named := configSetting(c.settings)
+	var named *setting // a flag takes precedence
+	for i, s := range c.settings {
+		if s.flag == "config-file" && (s.Text != "" || s.form == asFlag && named != nil && named.form == asFlag) {
+			named = &c.settings[i]
+		}
+	}
+	if named != nil && named.Text == "" {
+		named = nil
+	}
 	files := launch.Own
 	if named != nil {
 		var err error

@@ -212,9 +212,9 @@ func TestOnlyTheFileOfTheTestedMemberIsTested(t *testing.T) {
 	// files has a name and a text for each, and one whose name begins with + is not given. said is a pattern.
 	for name, c := range map[string]struct{ files, tested, said string }{
 		"a later member":  {files + "\n== b.yml" + two, "2", "^service b is tested, and not service a$"},
-		"all members":     {files + "\n== b.yml" + two + "\n== a.yml" + one, "1", "^b.yml is not tested.*reads ./a.yml"},
-		"no member":       {files + "\n== +a.yml" + one + "\n== z.yml" + two, "refused", "from ./a.yml; give it"},
-		"a renamed copy":  {files + "\n== z.yml" + two, "2", "z.yml is tested as if it came from ./a.yml"},
+		"all members":     {files + "\n== b.yml" + two + "\n== a.yml" + one, "1", "^b.yml is not tested.*reads a.yml"},
+		"no member":       {files + "\n== +a.yml" + one + "\n== z.yml" + two, "refused", "give a.yml to"},
+		"a renamed copy":  {files + "\n== z.yml" + two, "2", "z.yml is tested as if it came from a.yml"},
 		"directories":     {dirs + "\n== b/e.yml" + two, "2", "^service b is tested, and not service a$"},
 		"an unclear copy": {dirs + "\n== e.yml" + two, "2", "as if it came from a/e.yml"},
 		"one directory":   {compose + member("a", "a.yml", "./c:/c") + member("b", "b.yml", "./c:/c") + "\n== c/b.yml" + two, "2", "^service b is"},
