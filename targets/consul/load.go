@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	pathpkg "path" // this package has a function path
 	"path/filepath"
 	"regexp"
@@ -131,11 +132,24 @@ func (r *deploymentReader) sources(known map[string]forms.File) (all []source) {
 			whole.isOptional = isOfImage || isKnown
 			whole.Mount = forms.Mount{Name: name, Place: p.Place}
 		}
-		if !slices.Contains(names, place) && !slices.Contains(all, whole) {
+		if !slices.Contains(names, place) && !r.isEmpty(whole) && !slices.Contains(all, whole) {
 			all = append(all, whole)
 		}
 	}
 	return all
+}
+
+// isEmpty reports whether a mounted directory is certain to add no settings.
+func (r *deploymentReader) isEmpty(s source) bool {
+	if !r.launch.ByEntryPoint || !r.launch.Private[s.Source] { // a script or another container may fill it
+		return false
+	}
+	if s.Path == "" { // a volume for data, above the image's empty directory
+		return s.target == "/consul/config" && s.Mount == r.launch.Unread["/consul"] &&
+			officialImage.MatchString(r.launch.Image)
+	}
+	entries, err := os.ReadDir(s.Path)
+	return err == nil && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return r.loads(".", e.Name()) })
 }
 
 // placeOwn adds the user's files where the agent has them. It returns the files without a source, and the sources

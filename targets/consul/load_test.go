@@ -31,6 +31,12 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 		unset   = "\nconfigs: {c: {content: '${UNSET}'}}"
 		mount   = "args: [agent, -server], volumeMounts: [{name: v, mountPath: /consul/config}]"
 	)
+	const data = "args: [agent, -server], volumeMounts: [{name: v, mountPath: /consul}]"
+	const certificates = "{secret: {name: tls, items: [{key: k, path: ca.pem}]}}"
+	projected := func(sources string) string {
+		return pod(mount, "volumes: [{name: v, projected: {sources: ["+sources+"]}}]")
+	}
+	writer := func(source string) string { return "\n  w: {image: busybox, volumes: ['" + source + ":/out']}" }
 	members := compose + mounting("a", "./a:/consul/config") + mounting("b", "./b:/consul/config")
 	// files has a name and a text for each, and one whose name begins with + is not given. said is a pattern.
 	for name, c := range map[string]struct{ files, tested, said string }{
@@ -89,8 +95,20 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 			compose + service("a", "command: agent, configs: [{source: c, target: /consul/config/c.json}]") + unset,
 			"refused", "config c .which needs the variable UNSET",
 		},
-		"two members' files": {"a.hcl\nnode_name = \"a\"\n== b.hcl\nnode_name = \"b\"", "", "b.hcl has another node_name"},
-		"bootstrap of one":   {"a.hcl\nbootstrap = true\nbootstrap_expect = 1", "", "^$"},
+		"an empty directory":  {compose + mounting("a", "./c:/consul/config") + file("+c/.keep", 1), "", "^$"},
+		"a full directory":    {compose + mounting("a", "./c:/consul/config") + file("+c/a.hcl", 1), "", "in c are not"},
+		"an absent directory": {compose + mounting("a", "./c:/consul/config"), "", "in c are not"},
+		"a filled directory":  {compose + mounting("a", "./c:/consul/config") + writer("./c") + file("+c/.keep", 1), "", "in c are not"},
+		"a data volume":       {compose + mounting("a", "d:/consul") + "\nvolumes: {d: }", "", "^$"},
+		"an external volume":  {compose + mounting("a", "d:/consul") + "\nvolumes: {d: {external: true}}", "", "volume d at"},
+		"a filled volume":     {compose + mounting("a", "d:/consul") + writer("d") + "\nvolumes: {d: }", "", "volume d at"},
+		"a claim template":    {pod(data, ""), "", "^$"},
+		"an existing claim":   {pod(data, "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]"), "", "volume v at"},
+		"certificates":        {projected(certificates), "", "^$"},
+		"a listed file":       {projected("{secret: {name: s, items: [{key: k, path: a.json}]}}"), "", "Secret s at /consul/config/a.json"},
+		"an unlisted Secret":  {projected("{secret: {name: s}}, " + certificates), "", "Secret s at /consul/config are"},
+		"two members' files":  {"a.hcl\nnode_name = \"a\"\n== b.hcl\nnode_name = \"b\"", "", "b.hcl has another node_name"},
+		"bootstrap of one":    {"a.hcl\nbootstrap = true\nbootstrap_expect = 1", "", "^$"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())

@@ -63,6 +63,11 @@ func (r *reader) choose(all []candidate) *member {
 		if len(c.problems) > 0 && len(c.calls) == 0 && resembles(c) { // it may be a member
 			return c.member
 		}
+		for _, mount := range c.Unread {
+			if dir := mount.Source + "/"; !isServer(c) && r.spend(len(r.private), c.place) {
+				maps.DeleteFunc(r.private, func(s string, _ bool) bool { return strings.HasPrefix(s+"/", dir) })
+			}
+		}
 	}
 	if !slices.ContainsFunc(all, isServer) {
 		if i := slices.IndexFunc(all, resembles); i >= 0 {

@@ -363,7 +363,7 @@ func (m *member) mountVolume(volume Value) {
 
 func (m *member) mountUnread(name, place, target string) {
 	target = path.Join("/", target)
-	m.Unread[target] = Mount{Name: name + " at " + printable(target), Place: place}
+	m.Unread[target] = Mount{Name: name + " at " + printable(target), Place: place, Source: name}
 }
 
 // mountHostPath notes a mounted file or directory of the host. A given script of the same name stands for it.
@@ -375,7 +375,8 @@ func (m *member) mountHostPath(source Value, target string) {
 	}
 	onHost, _ := filepath.Abs(m.inProject(source.Text))
 	m.HostPaths[onHost] = true
-	m.Unread[target] = Mount{printable(source.Text), source.Place, onHost}
+	m.Unread[target] = Mount{printable(source.Text), source.Place, onHost, onHost}
+	m.private[onHost] = len(m.composeFiles) > 0 && filepath.IsLocal(source.Text)
 }
 
 func (m *member) isImageWord(v Value) bool { return m.server.HasImage(v.Text) }

@@ -51,6 +51,13 @@ func (r *reader) readCompose() *member {
 		return r.failure("%s: the Compose files have no services", r.composeFiles[0].File)
 	}
 
+	for _, volumes := range valuesOf(p.files, "volumes") {
+		for name, volume := range volumes.Map { // one with options, such as external, may have files already
+			isPrivate, isKnown := r.private["the volume "+printable(name)]
+			r.private["the volume "+printable(name)] = len(volume.Map) == 0 && (isPrivate || !isKnown)
+		}
+	}
+
 	var candidates []candidate
 	for _, name := range slices.Sorted(maps.Keys(defined)) {
 		c := candidate{member: r.newMember(), container: name}

@@ -22,9 +22,9 @@ type reader struct {
 	units, envFiles, scripts []File
 	manifests, composeFiles  []*yamlfile.Node
 	own                      []File
-	// dir is that of the first Compose file, to which all paths are relative. hostPaths is as in [Launch].
-	dir       string
-	hostPaths map[string]bool
+	// dir is that of the first Compose file, to which all paths are relative. The sets are as in [Launch].
+	dir                string
+	hostPaths, private map[string]bool
 
 	// expansion and work are what all members have used of their limits. Reading stops once exceeded is set.
 	expansion, work int
@@ -44,7 +44,7 @@ const (
 
 // Read reads files, whose forms it tells from their contents. It returns all problems, and what it could read.
 func Read(paths []string, server Server) (Launch, []error) {
-	r := &reader{server: server}
+	r := &reader{server: server, hostPaths: map[string]bool{}, private: map[string]bool{}}
 	var problems []error
 	for _, path := range paths {
 		content, err := yamlfile.Read(path)

@@ -22,7 +22,7 @@ func fuzz(f *testing.F, examples map[string]example) {
 		if strings.Contains(text, "env_file") { // it would open a file of this machine
 			t.Skip()
 		}
-		r := &reader{server: etcd}
+		r := &reader{server: etcd, hostPaths: map[string]bool{}, private: map[string]bool{}}
 		r.envFiles = []File{{dir + "/.env", "ETCD_PASSWORD=" + value + "\n" + env}}
 		text = strings.ReplaceAll(text, " --a=hush", " --a="+value)
 		if err := r.add(dir+"/file", []byte(text)); err != nil {

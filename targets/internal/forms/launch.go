@@ -46,6 +46,8 @@ type Launch struct {
 	Unread map[string]Mount
 	// HostPaths is the set of paths that any container of the deployment mounts from its host.
 	HostPaths map[string]bool
+	// Private marks each [Mount.Source] that belongs to the deployment, and that only servers mount.
+	Private map[string]bool
 	// InContainer says that the server runs in an image. Image and WorkDir are set if the files name them.
 	InContainer    bool
 	Image, WorkDir string
@@ -67,6 +69,8 @@ type Mount struct {
 	Name, Place string
 	// Path is set if the source is a file or directory of the host.
 	Path string
+	// Source is Path, or else names the volume.
+	Source string
 }
 
 // Resolve returns the clean path that the server opens for an argument.

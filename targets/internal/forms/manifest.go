@@ -287,12 +287,13 @@ func (m *member) mountVolumes(p pod, container *yamlfile.Node) {
 			m.mountHostPath(Value{Text: path.Join(source.Text, mount.TextAt("subPath")), Place: placeOf(source)}, target)
 		case volume.Get("emptyDir") == nil:
 			m.mountUnread("the volume "+name, placeOf(mount), target)
+			m.private["the volume "+name] = volume == nil // it comes from a claim template
 		}
 		files := map[string]File{}
 		projected := m.list(volume.Get("projected"), "sources", yamlfile.Mapping)
 		for _, source := range append([]*yamlfile.Node{volume}, projected...) {
-			m.project(p, "ConfigMap", source.Get("configMap"), target, files)
-			m.project(p, "Secret", source.Get("secret"), target, files)
+			m.project(p, "ConfigMap", source.Get("configMap"), mount, files)
+			m.project(p, "Secret", source.Get("secret"), mount, files)
 		}
 		if len(files) > 0 && mount.Get("subPathExpr") != nil {
 			m.lack("%s: subPathExpr chooses a file for each Pod, so none is read", placeOf(mount))
@@ -322,15 +323,22 @@ func (m *member) writerOf(p pod, server *yamlfile.Node, volume string) string {
 }
 
 // project adds the files that a volume takes from a ConfigMap or a Secret.
-func (m *member) project(p pod, kind string, source *yamlfile.Node, target string, files map[string]File) {
+func (m *member) project(p pod, kind string, source, mount *yamlfile.Node, files map[string]File) {
 	if source == nil {
 		return
 	}
 	name := cmp.Or(source.TextAt("name"), source.TextAt("secretName"))
 	isOptional := source.TextAt("optional") == "true"
 	data, found := m.data(p, kind, name)
+	items := m.list(source, "items", yamlfile.Mapping)
 	if !found {
-		m.mountUnread("the "+kind+" "+printable(name), placeOf(source), target)
+		if len(items) == 0 || hasAny(mount, []string{"subPath", "subPathExpr"}) {
+			items = []*yamlfile.Node{nil} // the whole mount
+		}
+		for _, item := range items {
+			target := path.Join(mount.TextAt("mountPath"), item.TextAt("path"))
+			m.mountUnread("the "+kind+" "+printable(name), placeOf(source), target)
+		}
 		if kind == "ConfigMap" && !isOptional { // Secrets mostly have certificates, which are replaced
 			m.lack("%s: the mounted ConfigMap %s is not in the files; add it with --server-config if it has settings",
 				placeOf(source), printable(name))
@@ -340,7 +348,6 @@ func (m *member) project(p pod, kind string, source *yamlfile.Node, target strin
 	add := func(key, path string) {
 		files[path] = File{fmt.Sprintf("%s (%s)", data[key].Place, printable(key)), data[key].Text}
 	}
-	items := m.list(source, "items", yamlfile.Mapping)
 	for _, item := range items {
 		if _, ok := data[item.TextAt("key")]; ok {
 			add(item.TextAt("key"), item.TextAt("path"))

@@ -58,12 +58,12 @@ type variable struct {
 type environment map[string]variable
 
 func (r *reader) newMember() *member {
-	if r.hostPaths == nil {
-		r.hostPaths = map[string]bool{}
-	}
 	return &member{
-		reader:     r,
-		Launch:     Launch{Mounted: map[string]File{}, Unread: map[string]Mount{}, HostPaths: r.hostPaths, Own: r.own},
+		reader: r,
+		Launch: Launch{
+			Mounted: map[string]File{}, Unread: map[string]Mount{},
+			HostPaths: r.hostPaths, Private: r.private, Own: r.own,
+		},
 		lost:       map[string]string{},
 		referenced: map[string]bool{},
 		used:       map[string]bool{},
