@@ -161,7 +161,7 @@ func (r *Repeater) take(ctx context.Context, d *record.Dir, t turn, deadline tim
 	}
 
 	t.over = true
-	if obstacle.Why == "" || ctx.Err() != nil {
+	if interrupted := ctx.Err() != nil; interrupted || obstacle.Why == "" {
 		return nil
 	}
 	return d.AddObstacle(obstacle)

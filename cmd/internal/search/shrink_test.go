@@ -43,7 +43,7 @@ func TestAllOutputsNameTheReproducer(t *testing.T) {
 		require.NoError(t, err)
 		replay := l.Findings["log/a"].Replay
 		require.Equal(t, command, replay.Command)
-		require.Equal(t, r.Rate, reproducer.Rate{Hits: replay.Reproduced, Tries: replay.Tries})
+		require.Equal(t, reproducer.Rate{Hits: replay.Reproduced, Tries: replay.Tries}, r.Rate)
 		require.Equal(t, "raft", replay.Server)
 		require.FileExists(t, replay.Files[0])
 	}
