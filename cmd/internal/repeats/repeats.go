@@ -161,10 +161,10 @@ func (r *Repeater) take(ctx context.Context, d *record.Dir, t turn, deadline tim
 	}
 
 	t.over = true
-	if interrupted := ctx.Err() != nil; interrupted || obstacle.Why == "" {
-		return nil
+	if obstacle.Why != "" && ctx.Err() == nil {
+		return d.AddObstacle(obstacle)
 	}
-	return d.AddObstacle(obstacle)
+	return nil
 }
 
 // shrink makes the reproducer of the example in a directory.
