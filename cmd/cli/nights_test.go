@@ -229,7 +229,8 @@ func TestARefusedSuiteKeepsTheResultsInItsDirectory(t *testing.T) {
 // The lines that the page suggests are a valid file once their last value is filled in.
 func TestSuggestedEntriesSettleTheirFinding(t *testing.T) {
 	memory := t.TempDir()
-	requireExit(t, child.Invalid, "merge", "--memory", memory, t.TempDir(), recordedNight(2))
+	code, _, stderr := typed(t, "merge", "--memory", memory, t.TempDir(), recordedNight(2))
+	require.Equal(t, child.Invalid, code, stderr)
 	page := html.UnescapeString(string(storedBytes(t, memory, reports.IndexFile)))
 	lines := regexp.MustCompile(`  - \{target: store, .*?\}`).FindAllString(page, -1)
 	require.Len(t, lines, 3)
