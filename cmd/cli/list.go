@@ -83,7 +83,7 @@ func (f *listFlags) run(cmd *cobra.Command, part string) error {
 		for _, b := range f.bugs() {
 			p.Item(b.Name+": ", fmt.Sprintf("%s (%s; %s)", b.About, b.Layer, b.Source))
 			command := b.Command()
-			if b.InBenchmark() && b.Hunt == "" {
+			if b.NeedsSearch() && b.Hunt == "" {
 				command += "    # not known to find it"
 			}
 			fmt.Fprintf(p, "    %s\n", command) // not wrapped, so that it can be copied

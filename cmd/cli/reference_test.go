@@ -406,6 +406,8 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 				found = "only by its reproduction command"
 			case b.InBenchmark():
 				name += " (benchmark)"
+			case b.NeedsSearch():
+				name += " (for searches)"
 			case b.NotByDefault:
 				found = "only by tests of the core"
 			}

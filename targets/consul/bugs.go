@@ -18,7 +18,7 @@ const (
 // Raft. A default run should find each, unless its Hunt field names the workload that it needs, or it is marked
 // NotByDefault.
 func Bugs() []target.Bug {
-	return slices.Concat(tunedBugs(), heldOutBugs(), unsealedBugs(), sealedBugs())
+	return slices.Concat(tunedBugs(), heldOutBugs(), unsealedBugs(), sealedBugs(), searchBugs())
 }
 
 // tunedBugs returns the bugs on which the defaults were tuned. Each edit calls sunderSwitch only where the correct code

@@ -28,7 +28,16 @@ import "slices"
 //   - needs a longer run: consul#2087, #3700
 //   - the change was not available, or is in another library: consul#391, #2724
 //   - older than those chosen: etcd#8127, #9775, #11613, #11888, #13690, #13933, and earlier fixes of both libraries
-func (b Bug) InBenchmark() bool { return b.NotByDefault && len(b.Edits) > 0 }
+func (b Bug) InBenchmark() bool { return b.NeedsSearch() && !slices.Contains(afterBenchmark, b.Name) }
+
+// NeedsSearch reports whether the bug is planted in a real server, and a default run is not expected to find it.
+func (b Bug) NeedsSearch() bool { return b.NotByDefault && len(b.Edits) > 0 }
+
+// afterBenchmark are the bugs that were planted to tune the search, after the benchmark had been chosen.
+var afterBenchmark = []string{
+	"consul-expiry-not-retried", "consul-follower-counted-twice", "consul-wait-outlives-store",
+	"etcd-snapshot-failure-ignored", "etcd-vote-not-synced", "etcd-watch-dropped-silently",
+}
 
 // sealed are the bugs that release 28faadf8 had kept for a blind test, out of a half that a seeded shuffle chose.
 var sealed = []string{
