@@ -116,7 +116,7 @@ type Description struct {
 	LogKept uint64 `yaml:"log_kept"`
 	// Functions lists parts of the names of functions, by the internal operation that they make up, such as
 	// `{install-snapshot: ["(*store).restore"]}`. A search holds goroutines inside them. It needs Build, and adds to
-	// what sunder knows of hashicorp/raft and etcd-io/raft. See docs/etcd-consul/search.md#overlaps.
+	// what sunder knows of hashicorp/raft and etcd-io/raft. See docs/reference/searches.md#overlaps.
 	Functions map[string][]string `yaml:"functions"`
 	// Promise is the consistency model to check: "linearizable" (the default), "sequential", "eventual", or an
 	// isolation level. See docs/your-system/target-files.md#promises.
