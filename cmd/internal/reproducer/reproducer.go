@@ -209,6 +209,25 @@ func (r Reproducer) Settings() Flags {
 	return all
 }
 
+// Overlaps returns the pairs of operations that its steps make meet: the one that is held, and one caused meanwhile.
+func (r Reproducer) Overlaps() (all [][2]string) {
+	type hold struct {
+		During string
+		Then   []string
+	}
+	type actions struct{ Deeds []struct{ With hold } }
+	for _, step := range cmp.Or(r.Schedule, &Schedule{}).Faults {
+		var s struct{ Fault actions }
+		_ = json.Unmarshal(step.object, &s) // a sentence cannot describe an overlap
+		for _, action := range s.Fault.Deeds {
+			for _, then := range action.With.Then {
+				all = append(all, [2]string{action.With.During, then})
+			}
+		}
+	}
+	return all
+}
+
 // With returns the reproducer with other settings.
 func (r Reproducer) With(settings Flags) Reproducer {
 	r.Flags = settings.without(notStored...)

@@ -61,6 +61,8 @@ type Search struct {
 	Shard, Shards int
 	// FailFast ends the search at its first finding, which is not shrunk.
 	FailFast bool
+	// NoShrink spends no time on reproducers.
+	NoShrink bool
 
 	// Ended is called after each run, while its directory exists. Say receives other progress. Both may be nil.
 	Ended func(Run)
@@ -120,6 +122,8 @@ type state struct {
 	unpaired []seeded
 	// mostEpisodes has the most episodes of each tolerated finding in one run.
 	mostEpisodes map[string]int
+	// triggers has those of the findings with a reproducer, by signature.
+	triggers map[string]trigger
 }
 
 // ErrDirectory wraps the reasons why a search cannot use its directory or its ledger.
@@ -148,6 +152,7 @@ func (s *state) search(ctx context.Context) (err error) {
 	}
 	s.began = time.Now()
 	s.mostEpisodes = map[string]int{}
+	s.triggers = map[string]trigger{}
 	if s.Repeater != nil {
 		if err := s.Repeater.Run(ctx, s.dir); err != nil {
 			return err
@@ -251,7 +256,16 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 // copyLedger gives an attempt a copy of its own, because the ledger changes. It returns the flag that names it.
 func (s *state) copyLedger(a record.Attempt) (flag string, err error) {
 	tried := ledger.New(s.ledger.Target)
-	tried.Inside = s.ledger.Inside
+	tried.Inside.Merge(s.ledger.Inside)
+	for _, t := range s.triggers {
+		for _, o := range t.overlaps {
+			for point, counts := range s.ledger.Inside[o[0]] {
+				if n := counts[o[1]]; n > 0 { // an added number would only put off the next try
+					tried.Inside[o[0]][point][o[1]] = triggerWeight * n
+				}
+			}
+		}
+	}
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
 	}

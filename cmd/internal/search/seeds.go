@@ -59,9 +59,10 @@ func (s *state) nextSeed() (uint64, error) {
 		}
 		all = append(all, candidate{seed, settings})
 	}
+	s.noteTriggers(all)
 	due := s.sizes.next(all)
 	best := slices.MaxFunc(due[:min(candidates, len(due))], func(a, b candidate) int {
-		return cmp.Compare(s.ledger.Novelty(a.settings), s.ledger.Novelty(b.settings))
+		return cmp.Compare(s.merit(a), s.merit(b))
 	})
 	return best.seed, nil
 }

@@ -31,7 +31,7 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 	all := run.End.Signatures()
 	i := slices.IndexFunc(all, func(signature string) bool { return !s.seen[signature] })
 	test, ok := h.Test()
-	if i < 0 || !ok || s.FailFast {
+	if i < 0 || !ok || s.FailFast || s.NoShrink {
 		return
 	}
 	f := findingOf(result, all[i])
