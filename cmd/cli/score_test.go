@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -55,6 +56,24 @@ func savedScore(t *testing.T, bug string, status score.Status, firstSeed, runs u
 	dir := t.TempDir()
 	require.NoError(t, s.Save(dir))
 	return dir
+}
+
+func TestAnOtherBugFailsAMergedScore(t *testing.T) {
+	part, out := savedScore(t, "stale-read", score.Found, 1, 1), t.TempDir()
+	s, err := score.Read(part)
+	require.NoError(t, err)
+	s.AddOtherBug(score.OtherBug{Profile: "search", Bug: "stale-read", Signature: "log/<own>", Dir: "search-1/run"})
+	require.NoError(t, s.Save(part))
+	dir := filepath.Join(part, "search-1", "run")
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+
+	code, stdout, stderr := typed(t, "score", "--list", "-o", out, part, part)
+	require.Equal(t, child.Invalid, code, stderr)
+	require.Contains(t, stdout, "the search for stale-read also found log/<own>: "+dir+"\n")
+	require.Contains(t, string(storedBytes(t, out, score.HTMLFile)), "log/&lt;own&gt;")
+	merged, err := score.Read(out)
+	require.NoError(t, err)
+	require.Len(t, merged.OtherBugs, 1)
 }
 
 func TestScoreOfParts(t *testing.T) {

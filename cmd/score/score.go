@@ -101,8 +101,8 @@ type Runner struct {
 	Budget time.Duration
 	// Ended is called after each run.
 	Ended func(done, of int, r score.Run)
-	// Search, if set, makes a run of the profile "search". It searches in the directory out for the time limit, stops at
-	// the first finding, and calls ended after each of its runs.
+	// Search, if set, makes a run of the profile "search". It searches in the directory out for the time limit, and
+	// calls ended after each run. It stops when ctx ends or, if it has no planted bug, at the first finding.
 	Search func(ctx context.Context, c Cell, out string, ended func(child.Ended)) error
 	// System, if set, replaces Program. The command line gives it the checkers and fleets of its catalogue.
 	System record.System

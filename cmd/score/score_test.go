@@ -55,7 +55,8 @@ dir=${dir:-$out/run-$$}; mkdir -p $dir
 touch $dir/history.jsonl
 case "$bug" in
 found) v=invalid; code=1; more=',"found":{"checker":"linear","after_ns":2500000000}';;
-unrelated) v=invalid; code=1; more=',"unrelated":true';;
+unrelated) v=invalid; code=1; more=',"unrelated":true'; results='{"checker":"recovery","verdict":"invalid"}'
+  echo '{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"unrelated":["recovery"]}}' >$dir/history.jsonl;;
 missed) v=unknown; code=2; more=',"missed":true';;
 unsure) v=unknown; code=2; more=',"reason":"tested-too-little"';;
 exited) v=unknown; code=2; more=',"reason":"node-exited"';;
@@ -63,7 +64,7 @@ crash) exit 1;;
 refused) exit 255;;
 '') v=valid; code=0; more='';;
 esac
-echo "{\"schema\":1,\"verdict\":\"$v\",\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"why\":\"because\",\"rate\":12$more},\"results\":[]}" >$dir/results.json
+echo "{\"schema\":1,\"verdict\":\"$v\",\"summary\":{\"verdict\":\"$v\",\"target\":\"raft\",\"why\":\"because\",\"rate\":12$more},\"results\":[$results]}" >$dir/results.json
 touch $dir/report.html; echo $dir/report.html; exit $code`
 
 func TestRun(t *testing.T) {
@@ -180,7 +181,8 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 		{[]string{"missed", "exited"}, score.Unsure},
 		{[]string{"", "unsure"}, score.Unsure},
 		{[]string{"missed", "crash", "missed"}, score.Broken},
-		{[]string{"missed", "unrelated"}, score.Alarm},
+		{[]string{"missed", "unrelated"}, score.Missed},
+		{[]string{"unrelated", "found"}, score.Found},
 	} {
 		program := childtest.Shim(t, pretend)
 		r := Runner{Out: t.TempDir(), Limit: time.Minute}
@@ -194,8 +196,74 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 		}
 		run := runOne(t, r, Cell{Profile: "search --nodes 3", Target: "raft", Bug: "b", Seed: 4})
 		require.Equal(t, c.want, run.Status, c.bugs)
-		require.Equal(t, c.want == score.Found || c.want == score.Alarm, run.After < r.Limit)
-		require.Equal(t, "sunder search --fail-fast --time-budget 1m0s --seed 4 --target raft --profile search --nodes 3 --bug b",
+		require.Equal(t, c.want == score.Found, run.After < r.Limit)
+		require.Equal(t, "sunder search --time-budget 1m0s --seed 4 --target raft --profile search --nodes 3 --bug b",
 			run.Command)
 	}
+}
+
+// searchOf returns a runner whose searches make runs with these bugs of [pretend], until their context ends.
+func searchOf(t *testing.T, after func(), bugs ...string) Runner {
+	program := childtest.Shim(t, pretend)
+	r := Runner{Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
+	r.Search = func(ctx context.Context, _ Cell, out string, ended func(child.Ended)) error {
+		for _, bug := range bugs {
+			if ctx.Err() != nil {
+				break
+			}
+			end, err := child.Run(ctx, program, out, []string{"--bug", bug})
+			require.NoError(t, err)
+			ended(end)
+		}
+		after()
+		return ctx.Err()
+	}
+	return r
+}
+
+func TestASearchListsOtherBugsAndGoesOn(t *testing.T) {
+	for name, c := range map[string]struct {
+		planted string
+		runs    []string
+		want    score.Status
+		others  int
+	}{
+		"found later":      {"b", []string{"unrelated", "unrelated", "found"}, score.Found, 1},
+		"missed":           {"b", []string{"unrelated", "missed"}, score.Missed, 1},
+		"a find ends it":   {"b", []string{"found", "unrelated"}, score.Found, 0},
+		"a control search": {"", []string{"unrelated"}, score.Alarm, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := searchOf(t, func() {}, c.runs...)
+			require.NoError(t, r.Run(t.Context(), []Cell{{Profile: "search", Bug: c.planted}}, &score.Score{}))
+
+			s, err := score.Read(r.Out)
+			require.NoError(t, err)
+			require.Equal(t, c.want, s.Runs[0].Status)
+			require.Len(t, s.OtherBugs, c.others)
+			for _, b := range s.OtherBugs {
+				require.FileExists(t, filepath.Join(r.Out, b.Dir, "results.json"))
+			}
+		})
+	}
+}
+
+func TestAnOtherBugOutlivesAKill(t *testing.T) {
+	var r Runner
+	var killed score.Score
+	r = searchOf(t, func() { killed, _ = score.Read(r.Out) }, "unrelated")
+	cells := []Cell{{Profile: "search", Bug: "b"}}
+	require.NoError(t, r.Run(t.Context(), cells, &score.Score{Tested: map[string]string{"target": "v1"}}))
+	require.Empty(t, killed.Runs)
+
+	resumed := scorerecord.Scores{Score: &killed, Path: r.Out, System: record.Machine{}}
+	require.NoError(t, resumed.Recover(t.Context(), r.Planned(cells...)))
+	require.Len(t, killed.OtherBugs, 1)
+	require.Empty(t, killed.Runs, "the search is made again")
+
+	r.Search = searchOf(t, func() {}, "found").Search
+	require.NoError(t, r.Run(t.Context(), cells, &killed))
+	require.Equal(t, score.Found, killed.Runs[0].Status)
+	require.Len(t, killed.OtherBugs, 1)
+	require.DirExists(t, filepath.Join(r.Out, killed.OtherBugs[0].Dir))
 }

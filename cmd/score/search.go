@@ -32,7 +32,7 @@ func (c Cell) SearchArgs() []string {
 }
 
 // search makes a search, and counts it as one run. Its time to detection includes the set-up and the checking of all
-// its runs.
+// its runs. It goes on after a violation that the planted bug does not explain.
 func (r Runner) search(
 	ctx context.Context, scores scorerecord.Scores, c Cell, p score.Planned,
 ) (sum score.Run, setUp bool, err error) {
@@ -48,12 +48,17 @@ func (r Runner) search(
 	began := time.Now()
 	var runs, unsure int
 	var unforgiven *score.Run
-	err = r.Search(ctx, c, filepath.Join(r.Out, dir), func(end child.Ended) {
+	searching, stop := context.WithCancel(ctx)
+	defer stop()
+	err = r.Search(searching, c, filepath.Join(r.Out, dir), func(end child.Ended) {
 		run := scores.JudgeInSearch(ctx, p, dir, end)
 		runs++
 		setUp = setUp || r.wasSetUp(run, end)
 		if run.Status == score.Found && runs > 1 && time.Since(began) > r.Limit { // too late
 			run.Status = score.Missed
+		}
+		if run.Status == score.Found {
+			stop()
 		}
 		if run.Status == score.Unsure {
 			unsure++
@@ -94,7 +99,7 @@ func isForgivable(run *reports.Summary) bool {
 }
 
 func (r Runner) searchCommand(c Cell) string {
-	command := fmt.Sprintf("sunder search --fail-fast --time-budget %s --seed %d", r.Limit, c.Seed)
+	command := fmt.Sprintf("sunder search --time-budget %s --seed %d", r.Limit, c.Seed)
 	for _, arg := range c.SearchArgs() {
 		command += " " + child.Quote(arg)
 	}

@@ -43,6 +43,27 @@ type Score struct {
 	Missing []Planned `json:"missing,omitempty"`
 	// Damaged has the errors of the files whose results could not be read, by path.
 	Damaged map[string]string `json:"damaged,omitempty"`
+	// OtherBugs lists what searches for a planted bug found besides it, in any attempt. Each fails the score.
+	OtherBugs []OtherBug `json:"other_bugs,omitempty"`
+}
+
+// OtherBug is a violation that the planted bug of a search does not explain: the server's own bug, or a false alarm.
+type OtherBug struct {
+	Profile   string `json:"profile"`   // the search's --profile
+	Bug       string `json:"bug"`       // the planted bug
+	Seed      uint64 `json:"seed"`      // the seed of the search
+	Signature string `json:"signature"` // the kind of violation
+	Dir       string `json:"dir"`       // the directory of the first run that had it
+}
+
+// AddOtherBug lists a bug, unless its search already has one with that signature.
+func (s *Score) AddOtherBug(b OtherBug) {
+	same := func(o OtherBug) bool {
+		return o.Profile == b.Profile && o.Bug == b.Bug && o.Seed == b.Seed && o.Signature == b.Signature
+	}
+	if !slices.ContainsFunc(s.OtherBugs, same) {
+		s.OtherBugs = append(s.OtherBugs, b)
+	}
 }
 
 // Status is how a run of a score ended.
@@ -51,7 +72,7 @@ type Status string
 // The statuses of a run. A run with a planted bug is Found or Missed, and a run without one is Passed. Any run can
 // instead be:
 //
-//   - Alarm: it found a violation that no planted bug can cause.
+//   - Alarm: it found a violation that no planted bug can cause. A search for one lists an [OtherBug] instead.
 //   - Unsure: its verdict is unknown, for a reason other than a missed bug; or it is valid, but was shortened.
 //   - Broken: it has no verdict.
 const (
@@ -115,6 +136,9 @@ func (s *Score) Merge(other Score) {
 		if !s.Has(r.Profile, r.Bug, r.Seed) {
 			s.Add(r)
 		}
+	}
+	for _, b := range other.OtherBugs {
+		s.AddOtherBug(b)
 	}
 	for _, p := range other.Profiles {
 		if !slices.Contains(s.Profiles, p) {

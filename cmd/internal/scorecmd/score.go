@@ -72,6 +72,7 @@ on the bug. Also make the same number of control runs, without a bug.
 score.json and score.html show the detection rate of each bug with its
 confidence interval, the time to detection, false alarms, unknown verdicts and
 coverage. With the defaults this takes hours; --time-budget limits it.
+A search for a planted bug lists any other bug that it finds, and goes on.
 
 Repeat the command to resume an interrupted score. Arguments are other scores,
 such as shards, whose runs are added.
@@ -193,7 +194,9 @@ func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended fu
 	if err != nil {
 		return err
 	}
-	s.Out, s.Seed, s.FailFast, s.Ended = out, c.Seed, true, func(r search.Run) { ended(r.Ended) }
+	s.Out, s.Seed, s.Ended = out, c.Seed, func(r search.Run) { ended(r.Ended) }
+	s.FailFast = c.Bug == "" // a server's own bug must end neither a search for a planted one, nor any of its runs
+	s.NoShrink = true
 	result, err := s.Run(ctx)
 	for _, o := range result.Outcomes {
 		if o.Part { // an error of the search itself
@@ -333,7 +336,7 @@ func (f *Flags) conclude(cmd *cobra.Command, s score.Score, former *score.Score)
 		}
 		w = cmd.ErrOrStderr()
 	}
-	failed := !s.Whole()
+	failed := !s.Whole() || len(s.OtherBugs) > 0
 	for _, p := range s.Profiles {
 		for _, r := range s.Rows(p) {
 			mark := ""
@@ -379,6 +382,10 @@ func (f *Flags) conclude(cmd *cobra.Command, s score.Score, former *score.Score)
 				"mean time %s and %s (log-rank p = %.3g)\n",
 				first, second, c.Pairs, c.Only1, c.Only2, c.P, score.Seconds(c.Mean1), score.Seconds(c.Mean2), c.PTime)
 		}
+	}
+	for _, b := range s.OtherBugs {
+		fmt.Fprintln(w, console.EscapeLine(fmt.Sprintf("%s: the search for %s also found %s: %s",
+			b.Profile, b.Bug, b.Signature, filepath.Join(f.out, b.Dir))))
 	}
 	for _, gap := range s.Gaps() {
 		fmt.Fprintln(w, console.EscapeLine(gap))

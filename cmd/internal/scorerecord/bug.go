@@ -1,7 +1,8 @@
 package scorerecord
 
 import (
-	"slices"
+	"cmp"
+	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -11,9 +12,7 @@ import (
 // explain records whether the planted bug of a run was triggered, and which kinds of checkers found it.
 func explain(run *score.Run, c score.Planned, results []checking.Result, h *history.History) {
 	if c.Reports {
-		triggered := slices.ContainsFunc(h.Notes().Told, func(t history.Said[history.Told]) bool {
-			return t.What.What == history.ToldBugTriggered && t.What.Bug == c.Bug
-		})
+		triggered := firstTrigger(h, c.Bug) != history.Never
 		run.Triggered = &triggered
 		if run.Status == score.Found && !triggered { // something else has caused the violation
 			run.Status = score.Alarm
@@ -30,4 +29,44 @@ func explain(run *score.Run, c score.Planned, results []checking.Result, h *hist
 			run.ClientHarmed = true
 		}
 	}
+}
+
+// firstTrigger returns when a node first reported that a bug was triggered, or [history.Never].
+func firstTrigger(h *history.History, bug string) time.Duration {
+	for _, t := range h.Notes().Told {
+		if t.What.What == history.ToldBugTriggered && t.What.Bug == bug {
+			return t.At
+		}
+	}
+	return history.Never
+}
+
+// listOtherBugs lists the violations in a run of a search that the planted bug cannot have caused, because of their
+// kind or because they preceded its trigger. It returns the results with any other; without one, the bug was missed.
+func (s Scores) listOtherBugs(
+	run *score.Run, p score.Planned, results []checking.Result, h *history.History,
+) (explained []checking.Result) {
+	const logDelay = 2 * time.Second // from a node's log into the history
+	test, _ := h.Test()
+	triggered := firstTrigger(h, p.Bug)
+	for _, r := range results {
+		for _, f := range r.Violations(h) {
+			tooEarly := f.Repeats == 0 && cmp.Or(f.At, h.End()) < triggered-logDelay // a repeat may be later
+			untriggered := p.Reports && (triggered == history.Never || tooEarly)
+			if !untriggered && !r.Unrelated(test) {
+				explained = append(explained, r)
+				continue
+			}
+			s.AddOtherBug(score.OtherBug{
+				Profile: p.Profile, Bug: p.Bug, Seed: p.Seed, Signature: cmp.Or(f.Signature, r.Checker), Dir: run.Dir,
+			})
+			run.Status = score.Missed
+			run.Checker = ""
+		}
+	}
+	if run.Status == score.Missed && len(explained) > 0 {
+		run.Status = score.Found
+		run.Checker = explained[0].Checker
+	}
+	return explained
 }

@@ -3,6 +3,7 @@ package scorerecord
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -63,4 +64,59 @@ func violationsOf(t *testing.T, names string) []checking.Result {
 		results = append(results, checking.Result{Checker: name, Verdict: checking.Invalid, Internal: facts.Internal})
 	}
 	return results
+}
+
+func TestOtherBugsOfARunWithATrigger(t *testing.T) {
+	const triggered = 10 * time.Second
+	h := &history.History{}
+	require.NoError(t, h.Append(history.Event{
+		Kind: history.Note, Process: history.Controller, F: history.FTest,
+		Value: []byte(`{"version":1,"checkers":["linear"],"unrelated":["recovery"]}`),
+	}))
+	require.NoError(t, h.Append(history.Event{
+		Kind: history.Note, Index: 1, At: triggered, Process: history.Observer, F: history.FTold, Node: "n1",
+		Value: []byte(`{"what":"bug-triggered","bug":"forget"}`),
+	}))
+
+	type findings = []checking.Finding
+	early := checking.Finding{Signature: "log/early", At: time.Second}
+	late := checking.Finding{Signature: "log/late", At: 2 * triggered}
+	for name, tt := range map[string]struct {
+		findings findings
+		status   score.Status
+		checker  string
+		others   []string
+	}{
+		"after it":            {findings{late}, score.Found, "log", nil},
+		"before it":           {findings{early}, score.Missed, "", []string{"log/early"}},
+		"before and after it": {findings{early, late}, score.Found, "log", []string{"log/early"}},
+		"the log lags":        {findings{{Signature: "log/a", At: triggered - time.Second}}, score.Found, "log", nil},
+		"it recurs":           {findings{{Signature: "log/a", At: time.Second, Repeats: 1}}, score.Found, "log", nil},
+		"another checker":     {findings{early, {Signature: "kv/a", At: late.At}}, score.Found, "kv", []string{"log/early"}},
+		"an unrelated one":    {findings{late, {Signature: "recovery/a", At: late.At}}, score.Found, "log", []string{"recovery/a"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var results []checking.Result
+			for _, f := range tt.findings {
+				checker, _, _ := strings.Cut(f.Signature, "/")
+				result := checking.Result{Checker: checker, Verdict: checking.Invalid, Findings: findings{f}}
+				results = append(results, result)
+			}
+			s := Scores{Score: &score.Score{}}
+			run := score.Run{Status: score.Found, Checker: "log"}
+			s.listOtherBugs(&run, score.Planned{Bug: "forget", Reports: true}, results, h)
+
+			require.Equal(t, tt.status, run.Status)
+			require.Equal(t, tt.checker, run.Checker)
+			var others []string
+			for _, b := range s.OtherBugs {
+				others = append(others, b.Signature)
+			}
+			require.Equal(t, tt.others, others)
+
+			s.listOtherBugs(&run, score.Planned{Bug: "untriggered", Reports: true}, results, h)
+			require.Equal(t, score.Missed, run.Status)
+			require.Len(t, s.OtherBugs, len(tt.others)+len(tt.findings))
+		})
+	}
 }

@@ -44,8 +44,8 @@ func Read(sys record.System, path string) (Scores, error) {
 // Described reports whether the score's target, time limit and revision are known. They are lost with its file.
 func (s Scores) Described() bool { return s.Schema != 0 }
 
-// Recover adds the false alarms of the attempts that have no result. Their other results do not count: finding a bug
-// ends a run sooner than missing it, so they would bias the detection rate. Recover writes nothing.
+// Recover adds the false alarms and the other bugs of the attempts that have no result. Their other results do not
+// count: finding a bug ends a run sooner than missing it, so they would bias the detection rate. It writes nothing.
 //
 // A damaged file, or one of an earlier release, does not name the attempts. They are then looked for among the
 // subdirectories, and plan, which may be incomplete, helps to name their runs.

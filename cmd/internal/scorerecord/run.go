@@ -99,7 +99,8 @@ func (s Scores) End(run score.Run) error {
 	if err := s.Publish(); err != nil {
 		return err
 	}
-	if discarded != "" {
+	isEvidence := slices.ContainsFunc(s.OtherBugs, func(b score.OtherBug) bool { return topDir(b.Dir) == discarded })
+	if discarded != "" && !isEvidence {
 		_ = s.System.Remove(filepath.Join(s.Path, discarded)) // a leftover is harmless
 	}
 	return nil
@@ -110,7 +111,8 @@ func topDir(path string) string {
 	return top
 }
 
-// judge translates the end of the process in a subdirectory into the terms of a score.
+// judge translates the end of the process in a subdirectory into the terms of a score. If that is a run of a search
+// for a planted bug, it also lists the other bugs of the run.
 func (s Scores) judge(p score.Planned, dir string, seen record.Observation) score.Run {
 	end := seen.End
 	run := brokenRun(p)
@@ -138,6 +140,8 @@ func (s Scores) judge(p score.Planned, dir string, seen record.Observation) scor
 	}
 
 	switch h, _, err := history.ReadDir(filepath.Join(s.Path, dir)); {
+	case err == nil && end.Status == reports.Failed && strings.HasPrefix(dir, searchPrefix):
+		explain(&run, p, s.listOtherBugs(&run, p, seen.Results.Results, h), h)
 	case err == nil:
 		explain(&run, p, seen.Results.Results, h)
 	case run.Status != score.Alarm:

@@ -166,6 +166,10 @@ func (s Scores) Join(part Scores, by Retry) error {
 		}
 		s.count(r, by)
 	}
+	for _, b := range part.OtherBugs {
+		b.Dir = filepath.Join(way, b.Dir)
+		s.AddOtherBug(b)
+	}
 
 	// Whatever the order of the parts, a run is over budget if one attempt of its shard has ended in that way.
 	missing := slices.Concat(s.Missing, part.Missing)
