@@ -25,6 +25,17 @@ var (
 	OutdatedSnapshot    = excuse.OutdatedSnapshot.Precondition()
 )
 
+// LateAnswers requires that a deposed leader may be receiving messages from before the election of its successor.
+var LateAnswers = excuse.DeclarePrecondition(excuse.LateAnswers, excuse.Rule{
+	Name:     "late-answers",
+	Checkers: []string{"linear"},
+	Event:    "a link to a leader is slow or cut when its successor is elected",
+	Anomaly:  "a stale read (variant after-late-answers)",
+	Node:     "any",
+	Period:   "until the old leader has learned of the election; for a cut link, only from its heal on",
+	Why:      "hashicorp/raft takes any answer of a follower for the confirmation of all reads that wait for one.",
+})
+
 // All returns every precondition.
 func All() (all []history.Precondition) {
 	for _, r := range excuse.Table {

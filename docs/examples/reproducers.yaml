@@ -10,6 +10,7 @@ runs:
   - reproducer: docs/examples/reproducers/etcd-older-snapshot.yaml
   - reproducer: docs/examples/reproducers/etcd-paused-leader.yaml
   - reproducer: docs/examples/reproducers/consul-first-barrier.yaml
+  - reproducer: docs/examples/reproducers/consul-late-confirmation.yaml
   - reproducer: docs/examples/reproducers/consul-late-renewal.yaml
   - reproducer: docs/examples/reproducers/consul-raft-695.yaml
   - reproducer: docs/examples/reproducers/consul-rate-handler-race.yaml

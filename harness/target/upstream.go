@@ -15,3 +15,7 @@ type UpstreamBug = history.KnownBug
 // StalledGoroutines is the trigger of a bug that shows when a goroutine resumes after a stall at a failpoint. Directors
 // can avoid it.
 const StalledGoroutines = "stalled-goroutines"
+
+// LateAnswers is the trigger of a bug that shows when a leader, still in office after the election of its successor,
+// receives answers that were sent before that election. Directors can avoid it.
+const LateAnswers = "late-answers"

@@ -10,18 +10,22 @@ import (
 
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	bugs := upstreamBugs
-
 	// The signatures of regainedLeadership are those of any stale read, and no precondition describes its cause. Weaker
 	// reads and a planted bug are much likelier causes, so a run with either does not name it.
-	planted := len(t.env) > 0
-	if planted || t.Consistency != Consistent {
-		bugs = slices.DeleteFunc(slices.Clone(bugs), func(b target.UpstreamBug) bool { return b.Ref == regainedLeadership })
-	}
+	planted, weak := len(t.env) > 0, t.Consistency != Consistent
+	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), func(b target.UpstreamBug) bool {
+		if b.Ref == regainedLeadership {
+			return planted || weak
+		}
+		return b.Ref == lateConfirmation && weak
+	})
 	return bugs, append([]string{t.version}, t.Others...)
 }
 
-const regainedLeadership = "consul/regained-leadership"
+const (
+	regainedLeadership = "consul/regained-leadership"
+	lateConfirmation   = "consul/late-confirmation"
+)
 
 // lastSeen is the newest release that has shown the bugs below.
 const lastSeen = "v1.22.7"
@@ -60,4 +64,16 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 		Ref: regainedLeadership, About: "a server that regains leadership can answer consistent reads from old state",
 		LastSeen: lastSeen, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
 	},
+	lateConfirmationAs("linear/stale-read"),
+	lateConfirmationAs("linear/reverted-value"),
 })
+
+// lateConfirmationAs returns the entry for one symptom of that bug. It has a signature of its own, so that a run which
+// avoids it still rules out other stale reads.
+func lateConfirmationAs(symptom string) target.UpstreamBug {
+	return target.UpstreamBug{
+		Ref: lateConfirmation, About: "an answer that is older than a consistent read can confirm a deposed leader",
+		LastSeen: lastSeen, Trigger: target.LateAnswers, When: precondition.LateAnswers,
+		Symptom: symptom, Signatures: []string{symptom + "/after-late-answers"},
+	}
+}

@@ -39,10 +39,22 @@ func TestRegainedLeadershipIsOnlyNamed(t *testing.T) {
 	require.Empty(t, bug.Symptom, "a symptom changes the signature of a finding")
 }
 
+// A run that avoids a bug rules out none of its signatures.
+func TestAvoidingLateConfirmationHidesNoOtherStaleRead(t *testing.T) {
+	entries := slices.DeleteFunc(knownBugsOf(t, Consistent), func(b target.UpstreamBug) bool { return b.Ref != lateConfirmation })
+	require.Len(t, entries, 2)
+	for _, b := range entries {
+		require.Equal(t, target.LateAnswers, b.Trigger)
+		require.False(t, b.Narrow, "a narrow bug is tolerated")
+		require.False(t, b.Causes(b.Symptom))
+	}
+}
+
 func TestOtherStaleReadsAreNotRegainedLeadership(t *testing.T) {
 	others := slices.DeleteFunc(slices.Clone(knownBugsOf(t, Consistent)), explainsStaleReads)
-	require.Equal(t, others, knownBugsOf(t, Stale))
-	require.Equal(t, others, knownBugsOf(t, Default))
+	ofWeakReads := slices.DeleteFunc(slices.Clone(others), func(b target.UpstreamBug) bool { return b.Ref == lateConfirmation })
+	require.Equal(t, ofWeakReads, knownBugsOf(t, Stale))
+	require.Equal(t, ofWeakReads, knownBugsOf(t, Default))
 	for _, planted := range Bugs() {
 		require.Equal(t, others, knownBugsOf(t, Consistent, planted.Name), planted.Name)
 	}

@@ -1,6 +1,7 @@
 package excuse
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -129,6 +130,27 @@ func handovers(l *Ledger) (all []Window) {
 		all = append(all, Window{From: next.won - margin, To: current + margin}, l.handoverAt(old, old.node))
 		for _, node := range l.notes.MembersAt(-1) {
 			all = append(all, l.handoverAt(old, node))
+		}
+	}
+	return all
+}
+
+// LateAnswers returns the parts of handovers in which a fault may deliver earlier messages to the old leader.
+func LateAnswers(l *Ledger) (all []Window) {
+	for _, r := range l.leaders() {
+		toLeader := func(link history.Link) bool { return link.To == r.node }
+		for _, f := range l.notes.Faults {
+			if f.Nothing || !r.survived() || f.Began > r.replaced || f.Healed < r.handover().From {
+				continue
+			}
+			w := r.handover()
+			switch t := f.Took; {
+			case slices.ContainsFunc(slices.Concat(t.Slow, t.Lossy), toLeader):
+				all = append(all, w)
+			case slices.ContainsFunc(t.Cut, toLeader) && f.Healing <= w.To:
+				w.From = max(w.From, f.Healing)
+				all = append(all, w)
+			}
 		}
 	}
 	return all

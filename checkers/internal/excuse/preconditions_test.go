@@ -12,6 +12,10 @@ func declared(name string) *Rule {
 	return Table[slices.IndexFunc(Table, func(r *Rule) bool { return r.Name == name })]
 }
 
+func slowTo(node string) event {
+	return faultAt(9*s, 12*s, history.Impact{Slow: []history.Link{{From: "n3", To: node}}})
+}
+
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
 	again := won("n1", 3, 18*s)
@@ -111,6 +115,10 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			needs(acked(9, s), acked(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(acked(9, 2*s), acked(9, 2*s+1), sentSnapshot(8, 2*s), snapshot(3*s)),
 			needs(committed(9, s), committed(8, s), sentSnapshot(8, 2*s), snapshot(3*s)), needs(snapshot(3*s), snapshot(s), acked(9, s), sentSnapshot(8, 2*s)),
 			needs(nothing, exited(2*s), acked(9, s), committed(9, s), sentSnapshot(8, 5*s), snapshot(6*s)),
+		},
+		declared("late-answers"): {
+			begins(10*s-margin, deposed, slowTo("n1")), ends(learned, deposed, slowTo("n1")),
+			needs(slowTo("n1"), slowTo("n2"), deposed), begins(12*s, deposed, cut),
 		},
 		declared("removed-member"): {
 			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),
