@@ -17,8 +17,8 @@ func (t *Test) majorityServes() bool {
 	return features.MajorityServes(t.Target) && !t.About.Attached && !t.About.ExternalFaults
 }
 
-// probe asks healthy members for each kind of call, and records the outcome. It gives up if undisturbed turns false, or
-// one of them exits.
+// probe asks healthy members for each kind of call, waits for their leader's [backlog] and for their waiting clients,
+// and records the outcome. It gives up if undisturbed turns false, or one of them exits.
 //
 // If a whole cluster is stuck, the load ends, because the next election or restart would cure it before its stacks are
 // taken. A majority that is stuck may have an excuse that only the checker knows, so the run then goes on.
@@ -33,16 +33,29 @@ func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed fun
 	noneExited := func() bool {
 		return !slices.ContainsFunc(env.Cluster.Exited(), func(node string) bool { return slices.Contains(members, node) })
 	}
+	healthy := func() bool { return noneExited() && undisturbed() }
 	patience := history.ServeWithin(t.RecoverTimeout, features.Timing(t.Target))
-	result, ok := p.clients.Probe(ctx, members, patience, func() bool { return noneExited() && undisturbed() })
+
+	began := time.Now()
+	reign, _ := env.Observer.Reign(members) // its followers then catch up while the calls are made
+	awaitWaiters := p.clients.WakeWaiters(members)
+	result, ok := p.clients.Probe(ctx, members, patience, healthy)
 	if !ok {
 		return
 	}
+	if len(result.Unanswered) == 0 {
+		result.Unfinished = p.awaitBacklog(ctx, members, reign, patience, healthy)
+	}
+	failed := len(result.Unanswered) > 0 || result.Unfinished != nil
+	if !failed {
+		awaitWaiters(ctx)
+	}
 
-	stuck := len(result.Unanswered) > 0 && len(members) == size
+	stuck := failed && len(members) == size
+	result.Took = time.Since(began)
 	result.EndedLoad = stuck && time.Since(env.Ledger.Began) < t.TimeLimit
 	env.Record.Note(history.FProbe, observe.Encode(result))
-	if len(result.Unanswered) == 0 {
+	if !failed {
 		return
 	}
 	env.Observer.RecordLiveHang(ctx, env.Cluster, members, t.Dir)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -106,9 +107,13 @@ func runWedging(t *testing.T, w wedging, spec string, change func(*testOptions))
 	if options.director != nil {
 		kinds := maps.Clone(nemesis.Default()["kill"].Deeds)
 		maps.Copy(kinds, nemesis.Default()["replace"].Deeds)
+		maps.Copy(kinds, nemesis.Default()["delay"].Deeds)
 		test.Lanes = []fault.Stream{{
 			Name: "plan", Deeds: kinds, Direct: func() fault.Director { return options.director },
 		}}
+	}
+	if options.adjust != nil {
+		options.adjust(test, w)
 	}
 	h, _, err := run(t, t.Context(), test)
 	require.NoError(t, err)
@@ -120,6 +125,7 @@ type testOptions struct {
 	timeLimit time.Duration
 	roam      bool
 	director  fault.Director
+	adjust    func(*harness.Test, wedging)
 }
 
 func TestEachMemberIsProbedAtTheEnd(t *testing.T) {

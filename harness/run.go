@@ -139,6 +139,7 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 	r.clients = clients.NewPool(clients.Config{
 		Workloads: t.fittedWorkloads(), Companions: t.companionsOf, Clients: t.Clients, Rate: t.Rate, Load: t.Tide,
 		Roam: t.Roam, Canaries: t.Canaries, TimeLimit: t.TimeLimit, OpTimeout: t.OpTimeout, Seed: t.Seed,
+		Waiters: t.Canaries && t.majorityServes(),
 		Cluster: c, Record: r.record, Events: r.events, Leader: r.observer.Leader, Guard: guard,
 	})
 	if t.Restore {

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -183,7 +184,7 @@ func (w *storeMix) newGenerator(r *rand.Rand, t workload.Turn) kvGenerator {
 		for _, kv := range answer.KVs {
 			d.Revision = max(d.Revision, kv.Mod)
 		}
-		d.Seen = answer.KVs
+		d.Seen = slices.DeleteFunc(answer.KVs, isStandingKey)
 	}
 	return d
 }

@@ -31,8 +31,9 @@ type Leaser interface {
 // leases is the workload lease. Each key has its own lease, which is left to expire, kept alive for a while, or
 // revoked. All clients read all keys.
 type leases struct {
-	keys int
-	ttl  time.Duration
+	keys   int
+	ttl    time.Duration
+	states keyStates
 }
 
 var _ interface {
@@ -69,7 +70,7 @@ func NewLeases(keys int, ttl time.Duration) (workload.Workload, error) {
 	if ttl < time.Second || ttl%time.Second != 0 {
 		return nil, fmt.Errorf("the TTL must be a positive number of whole seconds, got %v", ttl)
 	}
-	return &leases{keys, ttl}, nil
+	return &leases{keys: keys, ttl: ttl}, nil
 }
 
 // Operations implements [workload.OperationLister].
@@ -152,8 +153,10 @@ func (w *leases) Invoke(ctx context.Context, c target.Client, call workload.Call
 	}
 	if call.F == read {
 		var value *string
+		began := time.Now()
 		value, answer.Stamp, err = l.Read(ctx, call.Key)
 		if err == nil {
+			w.saw(call.Key, began, value != nil)
 			answer.Value, err = recorded(value)
 		}
 		return answer, err
@@ -162,17 +165,19 @@ func (w *leases) Invoke(ctx context.Context, c target.Client, call workload.Call
 	if err != nil {
 		return answer, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
-	var ttl time.Duration
+	extend := l.Grant
 	switch call.F {
 	case grant:
-		ttl, err = l.Grant(ctx, call.Key, value, w.ttl)
 	case keepAlive:
-		ttl, err = l.KeepAlive(ctx, call.Key, value, w.ttl)
+		extend = l.KeepAlive
 	case revoke:
 		return answer, l.Revoke(ctx, call.Key, value)
 	default:
 		return answer, fmt.Errorf("lease has no operation %q: %w", call.F, target.ErrNotApplied) // nothing was sent
 	}
+	ended := w.renewing(call.Key)
+	ttl, err := extend(ctx, call.Key, value, w.ttl)
+	ended(err)
 	if err != nil {
 		return answer, err
 	}

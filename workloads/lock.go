@@ -29,6 +29,7 @@ type tenures struct {
 	TenureOptions
 	words        tenureWords
 	hostedTarget string // see Host
+	states       keyStates
 }
 
 var _ interface {
@@ -193,6 +194,13 @@ type taken struct {
 }
 
 func (w *tenures) Invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
+	began := time.Now()
+	answer, err := w.invoke(ctx, c, call)
+	w.note(call, began, err)
+	return answer, err
+}
+
+func (w *tenures) invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
 	asked, ok := c.(*holder.Client)
 	if !ok {
 		return workload.Answer{}, fmt.Errorf("a %T is not a holder client: %w", c, target.ErrNotApplied)

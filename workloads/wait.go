@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -104,9 +105,15 @@ func (w *waits) Next(r *rand.Rand, t workload.Turn) workload.Call {
 		return workload.Call{F: read, Key: w.hot.key(r.IntN(w.Keys), t.Calls), ReadOnly: true}
 	}
 	patience := shortWait + time.Duration(r.Int64N(int64(longWait-shortWait))) // only a long wait can show a miss
-	value := mustJSON(history.Awaited{Version: last.Answer.Stamp.Version, Patience: patience.Milliseconds()})
-	return workload.Call{F: await, Key: last.Call.Key, Value: value, ReadOnly: true, Lasting: true,
-		Timeout: patience + waitMargin}
+	return awaitCall(last.Call.Key, last.Answer.Stamp.Version, patience)
+}
+
+func awaitCall(key string, version uint64, patience time.Duration) workload.Call {
+	value := mustJSON(history.Awaited{Version: version, Patience: patience.Milliseconds()})
+	jitter := patience / 16 // Consul waits up to this much longer
+	return workload.Call{
+		F: await, Key: key, Value: value, ReadOnly: true, Lasting: true, Timeout: patience + jitter + waitMargin,
+	}
 }
 
 func (w *waits) Invoke(ctx context.Context, c target.Client, call workload.Call) (answer workload.Answer, err error) {
@@ -130,6 +137,9 @@ func (w *waits) Invoke(ctx context.Context, c target.Client, call workload.Call)
 }
 
 func awaitChange(ctx context.Context, store Waiter, key string, a history.Awaited) (history.Woken, error) {
+	if local, ok := store.(localWaiter); ok && strings.HasPrefix(key, standingWaitPrefix) {
+		return awaitLocally(ctx, local, key, a)
+	}
 	patience := time.Duration(a.Patience) * time.Millisecond
 	valued, ok := store.(ValueWaiter)
 	if !ok {

@@ -16,7 +16,8 @@ import (
 )
 
 // awaitedValues checks the values that stores return with a wake-up. Such an answer is a read: a version has one value,
-// that value was written, and the version is not older than one that was seen before the wait began.
+// that value was written, and the version is not older than one that was seen before the wait began, unless the wait
+// was local.
 type awaitedValues struct {
 	h       *history.History
 	changes map[string]shownChanges
@@ -70,7 +71,7 @@ func (all awaitedValues) check(wait history.Call, said history.Woken) (r checkin
 	shown := all.changes[wait.Key()]
 	newer := sort.Search(len(shown), func(i int) bool { return shown[i].highest > said.Version })
 	switch {
-	case newer < len(shown) && shown[newer].Precedes(wait):
+	case !said.Local && newer < len(shown) && shown[newer].Precedes(wait):
 		return all.invalid(checking.StaleRead, fmt.Sprintf("version %d had been seen at %s", shown[newer].highest,
 			prose.Seconds(shown[newer].End())), said, shown[newer].Call, wait), true
 	case first.value != said.Value:

@@ -144,7 +144,11 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 			return
 		}
 		node := f.Calls[len(f.Calls)-1].Node
-		starved := excuse.For(h).CauseDuring(excuse.NoCPU, f.Since, f.Until)
+		excuses := excuse.For(h)
+		starved := excuses.CauseDuring(excuse.NoCPU, f.Since, f.Until)
+		if starved == "" { // a client that does not run receives its events late
+			starved = excuses.CauseDuring(excuse.StalledMachine, f.Since, f.Until)
+		}
 		if starved != "" && !checkutil.AnswerTimesOf(h, nil).KeptAnswering(node, f.Since, f.Until) {
 			rest = checking.Unknownf("%s; but %s", f.Why, starved).Because(checking.TestedTooLittle)
 			return

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -69,6 +70,23 @@ func TestSilentWatchOnAStarvedMachine(t *testing.T) {
 		r := checktest.Check(t, "watch", h)
 		require.Equal(t, want, r.Verdict, r.Why)
 		require.Contains(t, r.Why, "did not receive the event")
+	}
+}
+
+// A client that does not run for 7 s receives its event late, although the nodes had enough CPU time.
+func TestLateWatchOnAStalledMachine(t *testing.T) {
+	const late = `{"watched":{"created":1,"batches":[{"revision":2,"after_ns":7100000000,` +
+		`"events":[[["a","1",2,2,1,0],0]]}]}}`
+	for stall, want := range map[time.Duration]checking.Verdict{0: checking.Invalid, 7 * time.Second: checking.Unknown} {
+		h := checktest.HistoryOf(t,
+			checktest.Call{F: "watch", Input: `{"watch":{"key":"a","from":1}}`, Output: late, End: 10000, Kind: checktest.OK},
+			checktest.Call{F: "put", Input: `{"put":{"key":"a","value":"1"}}`, Output: `{}`, Start: 1, End: 2, Kind: checktest.OK, Revision: 2},
+		)
+		h.Notes().Machine = &history.Machine{LateMax: stall}
+		h.Notes().Recovery = &history.Recovery{Served: true, CPUWait: new(0.1)}
+		r := checktest.Check(t, "watch", h)
+		require.Equal(t, want, r.Verdict, r.Why)
+		require.Contains(t, r.Why, "had to wait until")
 	}
 }
 

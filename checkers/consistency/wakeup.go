@@ -26,6 +26,8 @@ import (
 //   - Its node had shown the change to other clients well before, under the same leader. If there was no recent
 //     fault, any node counts.
 //   - No fault explains the delay.
+//
+// A wait for a change of one member's own state is held to more; see [localAnswers.miss].
 type wakeup struct{ checking.Options }
 
 // await is the operation of a client that waits for a change of a key.
@@ -40,7 +42,7 @@ func (c wakeup) Check(ctx context.Context, h *history.History) checking.Result {
 
 func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 	changes, excuses := shownChangesOf(b, h), excuse.For(h)
-	values := awaitedValuesOf(b, h, changes)
+	values, local := awaitedValuesOf(b, h, changes), localAnswersOf(b, h)
 	answers := sync.OnceValue(func() checkutil.AnswerTimes { return checkutil.AnswerTimesOf(h, nil) })
 	waits, woken, undecided, doubt := 0, 0, 0, ""
 	for op := range checkutil.Budgeted(b, 0, h.Calls()) {
@@ -62,11 +64,14 @@ func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 		if said.Woken && (len(shown) == 0 || shown[0].End() > op.Begin()) {
 			woken++
 		}
-		if said.Woken || len(shown) == 0 {
-			continue
+		var miss miss
+		var missed bool
+		if said.Local {
+			miss, missed = local.miss(excuses, op, asked)
+		} else if !said.Woken && len(shown) > 0 {
+			b.Step(len(shown))
+			miss, missed = unexcusedMiss(excuses, op, asked, said, shown)
 		}
-		b.Step(len(shown))
-		miss, missed := unexcusedMiss(excuses, op, asked, said, shown)
 		if !missed {
 			continue
 		}

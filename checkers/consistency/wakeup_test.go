@@ -148,3 +148,78 @@ func TestWakeupOnAStarvedMachine(t *testing.T) {
 		})
 	}
 }
+
+// A standing waiter at n1 knows version 1. A brief wait that ends at 2 s shows that n1 has version 2.
+func TestLocalWaits(t *testing.T) {
+	const s = time.Second
+	const woken, silent = `{"woken":true,"version":2,"local":true}`, `{"woken":false,"local":true}`
+	wait := func(from, to int, answer string) checktest.Call {
+		return checktest.Call{
+			F: "await", Key: "k", Input: `{"version":1,"patience_ms":60000}`, Output: answer, Start: from, End: to,
+			Kind: checktest.OK,
+		}
+	}
+	shown := wait(1990, 2000, woken)
+	n1, n2 := []string{"n1"}, []string{"n2"}
+	fault := func(from, to time.Duration, impact history.Impact) func(*history.Notes) {
+		return func(n *history.Notes) { n.Faults = []history.Fault{{Began: from, Healed: to, Took: impact}} }
+	}
+	paused := fault(3*s, 6*s, history.Impact{Down: n1, Paused: n1})
+	maintenance := func(n *history.Notes) {
+		fault(s, 6*s, history.Impact{})(n)
+		n.Faults[0].Orderly = new(true)
+	}
+	elected := func(n *history.Notes) { n.Claims = []history.Said[history.Claim]{{At: 3 * s, Node: "n2"}} }
+	starved := func(n *history.Notes) { n.Machine = &history.Machine{Ours: 0.4, Others: 0.6} }
+	cut := func(from string) func(*history.Notes) {
+		return fault(s/2, s, history.Impact{Cut: history.Link{From: from, To: "n1"}.Both()})
+	}
+
+	for name, tt := range map[string]struct {
+		standing, other checktest.Call
+		notes           func(*history.Notes)
+		want            checking.Verdict
+	}{
+		"just in time":            {wait(100, 3999, woken), shown, nil, checking.Valid},
+		"late":                    {wait(100, 4000, woken), shown, nil, checking.Invalid},
+		"silent":                  {wait(100, 9000, silent), shown, nil, checking.Invalid},
+		"ended early":             {wait(100, 3999, silent), shown, nil, checking.Valid},
+		"another member has it":   {wait(100, 9000, silent), checktest.AtNode("n2", shown), nil, checking.Valid},
+		"shown before it began":   {wait(2500, 9000, silent), shown, nil, checking.Valid},
+		"soon after a pause":      {wait(100, 7999, woken), shown, paused, checking.Valid},
+		"long after a pause":      {wait(100, 8000, woken), shown, paused, checking.Invalid},
+		"soon after maintenance":  {wait(100, 7999, woken), shown, maintenance, checking.Valid},
+		"long after maintenance":  {wait(100, 8000, silent), shown, maintenance, checking.Invalid},
+		"an election":             {wait(100, 9000, silent), shown, elected, checking.Invalid},
+		"another member is down":  {wait(100, 9000, silent), shown, fault(s, 9*s, history.Impact{Down: n2}), checking.Invalid},
+		"after a cut of a peer":   {wait(100, 9000, silent), shown, cut("n2"), checking.Invalid},
+		"after a cut of a client": {wait(100, 9000, silent), shown, cut(history.Clients), checking.Valid},
+		"a starved machine":       {wait(100, 9000, silent), shown, starved, checking.Unknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := checktest.HistoryOf(t, tt.standing, tt.other)
+			if tt.notes != nil {
+				tt.notes(h.Notes())
+			}
+			r := checktest.Check(t, "wakeup", h)
+			require.Equal(t, tt.want, r.Verdict, r.Why)
+		})
+	}
+}
+
+func TestOnlyALocalWaitMayReturnAnOldValue(t *testing.T) {
+	for local, want := range map[bool]checking.Verdict{true: checking.Valid, false: checking.Invalid} {
+		newer := checktest.Read("k", "3", 40, 50)
+		newer.Version = 3
+		wait := checktest.Call{
+			F: "await", Key: "k", Input: `{"version":1,"patience_ms":3000}`, Start: 60, End: 70, Kind: checktest.OK,
+			Output: fmt.Sprintf(`{"woken":true,"value":"2","version":2,"local":%t}`, local),
+		}
+		notified := checktest.Call{
+			F: "await", Key: "other", Input: wait.Input, Output: `{"woken":true}`, Start: 80, End: 90, Kind: checktest.OK,
+		}
+		h := checktest.HistoryOf(t, checktest.Write("k", 2, 0, 10), checktest.Write("k", 3, 20, 30), newer, wait, notified)
+		r := checktest.Check(t, "wakeup", h)
+		require.Equal(t, want, r.Verdict, r.Why)
+	}
+}

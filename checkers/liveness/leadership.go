@@ -26,7 +26,8 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 		case !l.Wrote:
 			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
 		case len(l.Behind) > 0:
-			variant, why = "member-behind", fmt.Sprintf("%s did not catch up with the leader %s", quotedList(l.Behind), leader)
+			variant = history.CatchUpWork
+			why = fmt.Sprintf("%s did not catch up with the leader %s", quotedList(l.Behind), leader)
 		default:
 			continue
 		}

@@ -51,7 +51,7 @@ func judgeStalls(h *history.History, recovered checking.Result) checking.Result 
 	if t := j.notes.Test; t != nil && t.MajorityServes {
 		periods := healthyPeriods(h)
 		outages, served := j.stalledMajorities(periods)
-		stalls = slices.Concat(stalls, outages, j.failedProbes(periods, outages))
+		stalls = slices.Concat(stalls, outages, j.failedProbes(periods, outages), j.unfinishedWork(periods))
 		if recovered.Verdict == checking.Valid {
 			recovered = j.withCoverage(recovered, served)
 		}
@@ -128,7 +128,7 @@ func (j *stallJudge) withCoverage(r checking.Result, served int) checking.Result
 	var answered, incomplete int
 	for _, p := range j.notes.Probes {
 		switch {
-		case len(p.What.Unanswered) > 0:
+		case len(p.What.Unanswered) > 0 || p.What.Unfinished != nil:
 		case p.What.Unasked > 0:
 			incomplete++
 		default:

@@ -288,6 +288,46 @@ func TestAFailedProbe(t *testing.T) {
 	}
 }
 
+func TestUnfinishedWork(t *testing.T) {
+	const bound = 10 * time.Second
+	probe := func(work, node string, waited time.Duration) history.Event {
+		return note(32, history.FProbe, "", history.Probe{
+			Members: checktest.NodesUnderTest, Took: 12 * time.Second,
+			Unfinished: &history.Unfinished{Work: work, Leader: "n1", Node: node, For: waited, Why: "so it seemed"},
+		})
+	}
+	behind := probe(history.CatchUpWork, "n2", bound)
+	elected := func(second int) []history.Event {
+		return []history.Event{note(second, history.FClaim, "n3", history.Claim{Term: 2, Source: "log"})}
+	}
+
+	for name, tt := range map[string]struct {
+		probe   history.Event
+		more    []history.Event
+		verdict checking.Verdict
+		detail  string
+	}{
+		"a member is behind":  {behind, nil, checking.Invalid, "n2 did not catch up"},
+		"a replacement":       {probe(history.ReplacementWork, "n2", bound), nil, checking.Invalid, "replacement of n2"},
+		"a lease":             {probe(history.ExpiryWork, "", bound), nil, checking.Invalid, "a lease did not expire"},
+		"a lock":              {probe(history.LockWork, "", bound), nil, checking.Invalid, "a free lock was not granted"},
+		"a later kind":        {probe("new", "", bound), nil, checking.Unknown, "does not know that kind"},
+		"not long enough":     {probe(history.CatchUpWork, "n2", bound-1), nil, checking.Unknown, "was not awaited"},
+		"an election before":  {behind, elected(22), checking.Invalid, "did not catch up"},
+		"an election during":  {behind, elected(23), checking.Unknown, "an election meanwhile"},
+		"an election after":   {behind, elected(33), checking.Invalid, "did not catch up"},
+		"during a fault":      {behind, faultFor(0, history.Impact{Disk: []string{"n2"}}), checking.Unknown, "free of faults"},
+		"the member starves":  {behind, []history.Event{waits("n2", 1), waits("n1", 0)}, checking.Unknown, "n2 was starved"},
+		"the leader starves":  {behind, []history.Event{waits("n2", 0), waits("n1", 1)}, checking.Unknown, "n1 was starved"},
+		"a bystander starves": {behind, []history.Event{waits("n2", 0), waits("n1", 0), waits("n3", 1)}, checking.Invalid, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			always := func(string, string, int) bool { return true }
+			requireVerdict(t, stuckRun{answers: always, more: append(tt.more, tt.probe)}.check(t), tt.verdict, tt.detail)
+		})
+	}
+}
+
 func TestASilentMemberIsAlwaysNamed(t *testing.T) {
 	blocked := note(62, history.FHang, "n2", history.Hang{Stacks: []history.Stack{
 		{Count: 1612, State: "sync.Mutex.Lock", Blocked: true, Frames: []history.Frame{{Func: "main.apply", At: "store.go:7"}}},

@@ -9,7 +9,7 @@ import (
 //
 // etcd answers such a request if the store has reached the start revisions of all watches on the stream, and none of
 // them lags. So only a watch that has its stream to itself is judged, from when its member has shown its first
-// revision. As in [watched.silent], only the time before the first fault on that member counts.
+// revision. As in [watched.silent], faults of that member excuse a part of the time.
 func (w *watched) unanswered() *Finding {
 	asked, sent := w.call.Op.Watch, w.call.Result.Watched
 	if !asked.Progress || asked.Slow || asked.Beside > 0 || w.call.End-w.call.Begin < silence {

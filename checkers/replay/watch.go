@@ -3,7 +3,6 @@ package replay
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -353,70 +352,6 @@ func (w *watched) event(c *change, e mvcc.Event) (*Finding, Guarantee) {
 			"%s instead of %s", e, held(e.Prev), held(want.Prev))
 	}
 	return nil, ""
-}
-
-// silence is how long a watch may lag behind its member before that is a violation. etcd looks for lagging watches ten
-// times a second.
-const silence = 5 * time.Second
-
-// silent looks for a change that a watch never received, although its member had the change long before the watch
-// ended. Only the time before the first fault on that member counts, and only that after the watch's last event: etcd
-// sends a backlog in batches, and does not promise to catch up with the writers.
-func (w *watched) silent() *Finding {
-	asked, end := w.call.Op.Watch, w.call.Result.Watched
-	if end.End != "" && asked.CancelAfter > 0 || end.Compacted > 0 || asked.Slow { // the client may have ignored events
-		return nil
-	}
-	e, c, ok := w.missed(math.MaxInt64)
-	if !ok {
-		return nil
-	}
-	shown := w.shownBy(w.call.Node, c.Revision)
-	since, until := max(shown, w.call.Begin), w.call.End
-	for _, b := range end.Batches {
-		if len(b.Events) > 0 {
-			since = max(since, w.call.Begin+b.After)
-		}
-	}
-	if since > until-silence {
-		return nil
-	}
-	since, until, ok = w.conditions.excuses.Unexplained(w.call.Index, w.call.Node, w.call.Begin, since, until, silence)
-	if !ok {
-		return nil
-	}
-	if end.End != "" && until == w.call.End { // the watch ended with an error, which tells its client to resume
-		return nil
-	}
-	f, _ := w.broke(Reliable, c, "did not receive the event \"%s\"; %s had shown it to others by %s, and the watch "+
-		"stayed open without a fault for %s", e, w.call.Node, seconds(shown), seconds(until-since))
-	f.Since, f.Until = since, until
-	return f
-}
-
-// shownBy returns when a node first answered at or after a revision, or [history.Never].
-func (r *Replay) shownBy(node string, revision int64) time.Duration {
-	if r.shown == nil {
-		r.shown = make(map[string][]time.Duration)
-		for _, c := range r.calls {
-			if !c.ordered() {
-				continue
-			}
-			times := r.shown[c.Node]
-			for int64(len(times)) <= c.Revision {
-				times = append(times, history.Never)
-			}
-			times[c.Revision] = min(times[c.Revision], c.End)
-			r.shown[c.Node] = times
-		}
-		for _, times := range r.shown {
-			suffixMinima(times)
-		}
-	}
-	if times := r.shown[node]; revision < int64(len(times)) {
-		return times[revision]
-	}
-	return history.Never
 }
 
 func held(kv *mvcc.KV) string {

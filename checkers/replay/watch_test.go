@@ -253,8 +253,9 @@ func TestSilentWatch(t *testing.T) {
 		{name: "at another member", spoil: func(w *Call, _ *mvcc.Watch, _ *mvcc.Watched) { w.Node = "n2" }},
 		{name: "of another key", spoil: func(_ *Call, asked *mvcc.Watch, _ *mvcc.Watched) { asked.Key = "b" }},
 		{name: "to a slow client", spoil: func(_ *Call, asked *mvcc.Watch, _ *mvcc.Watched) { asked.Slow = true }},
-		{name: "while it catches up", spoil: func(_ *Call, _ *mvcc.Watch, sent *mvcc.Watched) {
-			sent.Batches = []mvcc.Batch{{Revision: 3, Events: sent.Batches[0].Events, After: 16 * s}}
+		{name: "while it catches up", spoil: func(w *Call, _ *mvcc.Watch, sent *mvcc.Watched) {
+			w.End = 10 * s
+			sent.Batches = []mvcc.Batch{{Revision: 3, Events: sent.Batches[0].Events, After: 6 * s}}
 		}},
 		{name: "as the connection broke", spoil: func(_ *Call, _ *mvcc.Watch, sent *mvcc.Watched) { sent.End = "EOF" }},
 		{name: "of a member that was down", faults: []history.Fault{at(3*s, 16*s, "n1")}},
@@ -282,6 +283,64 @@ func TestSilentWatch(t *testing.T) {
 			if c.silent {
 				require.Equal(t, 2001*time.Millisecond, r.Silent.Since)
 			}
+		})
+	}
+}
+
+// A standing watch is for one event. Its member has that from 2 s on.
+func TestLateAndStandingWatches(t *testing.T) {
+	const s, shown = time.Second, 2001 * time.Millisecond
+	n1 := []string{"n1"}
+	arrives := func(at time.Duration) mvcc.Watched {
+		event := mvcc.Event{KV: mvcc.KV{Key: "a", Value: "1", Create: 2, Mod: 2, Version: 1}}
+		return mvcc.Watched{Batches: []mvcc.Batch{{Revision: 2, Events: mvcc.Events{event}, After: at}}, End: "canceled"}
+	}
+	fault := func(from, to time.Duration, impact history.Impact) []history.Fault {
+		return []history.Fault{{Began: from, InForce: from, Healing: to, Healed: to, Took: impact}}
+	}
+	paused, killed := history.Impact{Down: n1, Paused: n1}, history.Impact{Down: n1, Killed: n1}
+	maintenance := fault(s, 4*s, history.Impact{})
+	maintenance[0].Orderly = new(true)
+
+	for name, tt := range map[string]struct {
+		sent         mvcc.Watched
+		faults       []history.Fault
+		since, until time.Duration // 0 if the watch is correct
+	}{
+		"just in time":               {sent: arrives(shown + silence - 1)},
+		"late":                       {sent: arrives(shown + silence), since: shown, until: shown + silence},
+		"its time was not recorded":  {sent: arrives(0)},
+		"soon after a pause":         {sent: arrives(15*s - 1), faults: fault(3*s, 10*s, paused)},
+		"long after a pause":         {sent: arrives(15 * s), faults: fault(3*s, 10*s, paused), since: 10 * s, until: 15 * s},
+		"soon after maintenance":     {sent: arrives(9*s - 1), faults: maintenance},
+		"never":                      {since: shown, until: 20 * s},
+		"never, after maintenance":   {faults: maintenance, since: 4 * s, until: 20 * s},
+		"never, after another fault": {faults: fault(s, 4*s, history.Impact{})},
+		"a kill ends it early":       {sent: mvcc.Watched{End: "EOF"}, faults: fault(7*s, 30*s, killed)},
+		"a kill ends it late": {
+			sent: mvcc.Watched{End: "EOF"}, faults: fault(19*s, 30*s, killed), since: shown, until: 19 * s,
+		},
+		"its client canceled it first": {
+			sent:   mvcc.Watched{End: "canceled", Batches: []mvcc.Batch{{Revision: 1, After: s}}},
+			faults: fault(19*s, 30*s, killed),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tt.sent.Created = 1
+			asked := mvcc.Watch{Span: mvcc.Span{Key: "a"}, From: 2, NoDelete: true, CancelAfter: 1}
+			watch := Call{
+				Node: "n1", End: 20 * s, Kind: history.OK, Op: mvcc.Op{Watch: &asked}, Result: mvcc.Result{Watched: &tt.sent},
+			}
+			r := replay(t.Context(), []Call{put("a", "1", 2, 2*s), watch}, conditions{faults: tt.faults})
+			found, _, _ := r.Watches()
+			require.Nil(t, found, "%+v", found)
+			if tt.until == 0 {
+				require.Nil(t, r.Silent)
+				return
+			}
+			require.NotNil(t, r.Silent)
+			require.Equal(t, tt.since, r.Silent.Since)
+			require.Equal(t, tt.until, r.Silent.Until)
 		})
 	}
 }

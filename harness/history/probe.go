@@ -19,6 +19,8 @@ type Probe struct {
 	Took    time.Duration `json:"took_ns"` // how long the probe lasted
 	// Unanswered is empty unless some kind of call got no answer in the time that a cluster has to recover.
 	Unanswered []Unanswered `json:"unanswered,omitempty"`
+	// Unfinished is set if the members answered, but their leader left some work undone for that time.
+	Unfinished *Unfinished `json:"unfinished,omitempty"`
 	// Unasked counts the calls that the probe left out, because no client was free to make them.
 	Unasked int `json:"unasked,omitempty"`
 	// EndedLoad says that the probe failed, and ended the load before its time limit. In Go, see [Notes.Shortened].
@@ -35,6 +37,25 @@ type Unanswered struct {
 	For time.Duration `json:"for_ns"`
 	Err string        `json:"err"` // the error of the last call
 }
+
+// Unfinished describes work that a leader did not finish during a probe, although it kept its office.
+type Unfinished struct {
+	Work   string `json:"work"`   // member-behind, member-not-replaced, lease-not-expired or lock-not-granted
+	Leader string `json:"leader"` // the leader
+	// Node is the member that is behind, or is being replaced.
+	Node string `json:"node,omitempty"`
+	// For is the time from when the probe began to wait until the work was last seen to be unfinished.
+	For time.Duration `json:"for_ns"`
+	Why string        `json:"why"` // what was seen then
+}
+
+// The values of [Unfinished].Work. They end the signature of the finding.
+const (
+	CatchUpWork     = "member-behind"
+	ReplacementWork = "member-not-replaced"
+	ExpiryWork      = "lease-not-expired"
+	LockWork        = "lock-not-granted"
+)
 
 // CPUWait says how long the threads of a node were ready to run, but waited for a processor.
 type CPUWait struct {
@@ -64,6 +85,9 @@ func (r *noteReader) probe(i int, rec *record) error {
 	for _, node := range p.Members {
 		err = errors.Join(err, r.member(node))
 	}
+	if u := p.Unfinished; u != nil && u.Node != "" {
+		err = errors.Join(err, r.member(u.Node))
+	}
 	if err != nil {
 		return fmt.Errorf("the probe: %w", err)
 	}
@@ -82,6 +106,13 @@ func (p Probe) validate(at time.Duration) error {
 		if u.Calls < 1 || u.For < 0 || u.For > p.Took {
 			return fmt.Errorf("it cannot have made %d calls in %v", u.Calls, u.For)
 		}
+	}
+	switch u := p.Unfinished; {
+	case u == nil:
+	case !slices.Contains(p.Members, u.Leader):
+		return fmt.Errorf("the leader %s was not asked", quote(u.Leader))
+	case u.For < 0 || u.For > p.Took:
+		return fmt.Errorf("it cannot have waited for %v", u.For)
 	}
 	return nil
 }

@@ -368,6 +368,8 @@ type Woken struct {
 	// have recorded.
 	Value   string `json:"value,omitempty"`
 	Version uint64 `json:"version,omitempty"`
+	// Local says that the called member waited for a change of its own state, which may be stale.
+	Local bool `json:"local,omitempty"`
 }
 
 // NemesisTitle returns a value of [Test.Nemesis] as headlines show it. The default nemesis is stored as "watch", which

@@ -3,6 +3,7 @@ package consul
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -108,8 +109,32 @@ func (c *Client) Await(
 func (c *Client) AwaitValue(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (*string, history.Stamp, error) {
+	return c.query(ctx, key, c.readQuery(version, patience))
+}
+
+// AwaitLocal is like AwaitValue, but allows a stale answer, which the server gives from its own state. Its error is
+// [context.Canceled] only if the query had begun.
+func (c *Client) AwaitLocal(
+	ctx context.Context, key string, version uint64, patience time.Duration,
+) (*string, history.Stamp, error) {
+	var self agentSelf
+	if _, err := get(ctx, c.http, c.base, "/v1/agent/self", &self); err != nil {
+		return nil, history.Stamp{}, errors.New("ask for the server's state: " + err.Error()) // not wrapped; see above
+	}
+	if self.Stats.Raft.LastContact == "never" { // it would forward the query (rpc.go: canServeReadRequest)
+		return nil, history.Stamp{}, errors.New("the server has not heard from a leader yet")
+	}
+
+	query := c.readQuery(version, patience)
+	query.Del(string(Consistent))
+	query.Set(string(Stale), "")
+	return c.query(ctx, key, query)
+}
+
+// query reads a key, and returns the index of the query as its version.
+func (c *Client) query(ctx context.Context, key string, query url.Values) (*string, history.Stamp, error) {
 	var entries []entry
-	index, err := get(ctx, c.http, c.base, path(key)+"?"+c.readQuery(version, patience).Encode(), &entries)
+	index, err := get(ctx, c.http, c.base, path(key)+"?"+query.Encode(), &entries)
 	if err != nil || len(entries) == 0 {
 		return nil, history.Stamp{Version: index}, err
 	}

@@ -417,6 +417,7 @@ type agentSelf struct {
 			AppliedIndex  string `json:"applied_index"`
 			LastLogIndex  string `json:"last_log_index"`
 			Configuration string `json:"latest_configuration"`
+			LastContact   string `json:"last_contact"`
 		}
 	}
 }

@@ -157,6 +157,21 @@ func quiet(since, until time.Duration, events ...event) bool {
 	return !unexplained
 }
 
+// quietSinceOpened is like quiet, for a watch that hears nothing from its start until the first minute is over.
+func quietSinceOpened(opened time.Duration, events ...event) bool {
+	_, _, unexplained := run(events...).Unexplained(0, "n1", opened, opened, 60*s, 5*s)
+	return !unexplained
+}
+
+// orderly marks the first fault as maintenance.
+func orderly(l *Ledger) { l.notes.Faults[0].Orderly = new(true) }
+
+// maintenance is an operation that names no node, such as a defragmentation.
+func maintenance(l *Ledger) {
+	fault(history.Impact{})(l)
+	orderly(l)
+}
+
 func cpuWait(share float64) event {
 	return func(l *Ledger) { l.notes.Recovery = &history.Recovery{CPUWait: &share} }
 }
@@ -328,8 +343,15 @@ func TestBoundaries(t *testing.T) {
 		},
 		WatchStart: {decides(run().WatchStarting(0, 7, 107), run().WatchStarting(0, 7, 108))},
 		QuietConnection: {
-			begins(10*s, pause), ends(14*s, pause), onlyItsNode(pause), needs(pause, cut),
-			decides(quiet(5*s+1, 12*s, pause), quiet(5*s, 12*s, pause)), decides(quiet(9*s, 19*s-1, pause), quiet(9*s, 19*s, pause)),
+			begins(10*s, pause), ends(12*s, pause), onlyItsNode(pause), needs(pause, cut),
+			decides(quiet(5*s+1, 12*s, pause), quiet(5*s, 12*s, pause)), decides(quiet(9*s, 17*s-1, pause), quiet(9*s, 17*s, pause)),
+			begins(10*s, maintenance), ends(12*s, maintenance),
+			decides(quiet(9*s, 17*s-1, maintenance), quiet(9*s, 17*s, maintenance)),
+			decides(quiet(9*s, 60*s, fault(history.Impact{})), quiet(9*s, 60*s, maintenance)),
+			decides(quiet(9*s, 60*s, kill, orderly), quiet(9*s, 60*s, pause, orderly)),
+			needs(maintenance, fault(history.Impact{Idle: true})), needs(maintenance, fault(history.Impact{ReadOnly: true})),
+			decides(quiet(9*s, 14*s, maintenance), quiet(9*s, 14*s, fault(history.Impact{Idle: true}))),
+			decides(quietSinceOpened(14*s-1, kill), quietSinceOpened(14*s, kill)),
 			decides(quiet(20*s, 60*s, kill), quiet(20*s, 60*s, slowDisk)), decides(quiet(9*s, 60*s, unplug), quiet(9*s, 60*s, clock)),
 			decides(quiet(9*s, 60*s, linkCut(history.Clients, "n1")), quiet(9*s, 60*s, linkCut(history.Clients, "n2"))),
 			decides(quiet(9*s, 60*s, fault(history.Impact{})), quiet(9*s, 60*s, pause)),

@@ -344,11 +344,27 @@ func hit(t history.Impact) []string {
 
 func nodeFaults(l *Ledger) []Window { return l.during(hit) }
 
-// disconnected selects those of the nodes of [hit] whose connections to clients may die without a sign.
-func disconnected(t history.Impact) []string {
-	if !t.Spares(AnyNode) {
-		return []string{AnyNode}
+// disconnections returns the windows in which the connections of a node to its clients may die without a sign. They
+// outlast their faults, because TCP backs off. An operation that names no node, such as a defragmentation, ends no
+// connection. Any other fault that names none may end all.
+func (l *Ledger) disconnections() (all []Window) {
+	for _, f := range l.notes.Faults {
+		if f.Nothing {
+			continue
+		}
+		nodes := disconnected(f.Took)
+		if namesNoNode := !f.Took.Spares(AnyNode); namesNoNode && !f.Maintenance() && !onlyStopsWrites(f.Took) {
+			nodes = []string{AnyNode}
+		}
+		for _, node := range nodes {
+			all = append(all, backedOff(Window{Node: node, From: f.Began, To: f.Healed}))
+		}
 	}
+	return all
+}
+
+// disconnected selects those of the nodes of [hit] that are killed, or lose their network or links to clients.
+func disconnected(t history.Impact) []string {
 	t.Down = slices.DeleteFunc(slices.Clone(t.Down), func(node string) bool { return slices.Contains(t.Paused, node) })
 	t.Down = slices.Concat(t.Down, t.Killed, t.Unplugged)
 	t.Disk = nil
@@ -357,12 +373,16 @@ func disconnected(t history.Impact) []string {
 	return slices.DeleteFunc(hit(t), func(node string) bool { return node == AnyNode })
 }
 
+// onlyStopsWrites reports whether an impact keeps clients from writing, and hits no node.
+func onlyStopsWrites(t history.Impact) bool { return !t.Spares(AnyNode) && (t.Idle || t.ReadOnly) }
+
 func quietConnections(l *Ledger) []Window {
-	all := nodeFaults(l)
-	for i, w := range all {
-		all[i] = backedOff(w)
-	}
-	return all
+	return l.during(func(t history.Impact) []string {
+		if onlyStopsWrites(t) {
+			return nil
+		}
+		return hit(t)
+	})
 }
 
 // backedOff doubles the length of a window.
@@ -371,13 +391,14 @@ func backedOff(w Window) Window {
 	return w
 }
 
-// Unexplained applies [QuietConnection] to a watch that was opened at a node, and was silent from since to until. It
-// returns the first part of that silence which no fault explains and which is long enough, or else counts the watch.
+// Unexplained applies [QuietConnection] to a watch or a local wait that was opened at a node, and was silent from since
+// to until. It returns the first part of that silence which no fault explains and which is long enough, or else counts
+// the watch.
 func (l *Ledger) Unexplained(
 	watch int, node string, opened, since, until, enough time.Duration,
 ) (from, to time.Duration, ok bool) {
-	for _, w := range l.during(disconnected) {
-		if w = backedOff(w); (w.Node == node || w.Node == AnyNode) && w.overlaps(opened+1, until) {
+	for _, w := range l.disconnections() {
+		if (w.Node == node || w.Node == AnyNode) && w.overlaps(opened+1, until) {
 			until = w.From
 		}
 	}

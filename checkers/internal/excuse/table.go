@@ -161,12 +161,12 @@ var (
 	})
 	QuietConnection = rule(Rule{
 		Name: "quiet-connection", windows: quietConnections,
-		Checkers: []string{"watch"},
-		Event:    "a fault of a node, or of its links to clients",
-		Anomaly:  "an open watch receives no more events",
-		Node:     "that node",
-		Period: "until the heal, and as long again; after a kill or a fault of the network, the rest of a watch that " +
-			"is open in that time",
+		Checkers: []string{"watch", "wakeup"},
+		Event:    "a fault of a node or of its links to clients, or maintenance",
+		Anomaly:  "an open watch, or a wait for the node's own state, hears of no change",
+		Node:     "that node; any, during maintenance that names none",
+		Period: "until the heal; after a kill or a fault of the clients' network, the rest of a watch that is open " +
+			"until then or as long again",
 		Why: "TCP's backoff can keep a connection quiet for as long as it was cut, and a lost reset for good.",
 	})
 	AutoCompaction = rule(Rule{
@@ -309,10 +309,10 @@ var (
 	})
 	StalledMachine = rule(Rule{
 		Name: "stalled-machine", Effect: Undecided, windows: stalledMachine,
-		Checkers: []string{"wakeup"},
+		Checkers: []string{"wakeup", "watch"},
 		Event:    "one of sunder's timers is 1 s late",
-		Anomaly:  "a wait is not woken",
-		Node:     "any",
+		Anomaly:  "a wait is not woken, or a watch is silent",
+		Node:     "any; for a watch, not one that answered in 6 of 10 equal parts of the delay",
 		Period:   "until 5 s after it",
 		Why:      "A store has only that long to notify a client.",
 	})

@@ -13,8 +13,10 @@ import (
 type clientGroup struct {
 	workload.Named
 	// first is the process slot of the first client. After the clients, there is one more slot for each node, which
-	// canaries and then the final calls use.
-	first, clients int
+	// canaries and then the final calls use, and two more if it has waiters. slots counts them all.
+	first, clients, slots int
+	// standing is the workload if it has waiters, and otherwise nil.
+	standing standingWorkload
 	// nodes are those that the clients call: the client companions if there are any, or else the members.
 	nodes       []string
 	accompanied bool // the workload has companions
@@ -34,7 +36,13 @@ func newClientGroups(c Config) (groups []*clientGroup) {
 		if names := control.ClientNames(companions); len(names) > 0 {
 			g.nodes = names
 		}
-		groups, first = append(groups, g), first+clients+len(c.Cluster.Nodes())
+		g.slots = clients + len(c.Cluster.Nodes())
+		if standing, ok := g.Workload.(standingWorkload); ok && c.Waiters {
+			g.standing = standing
+			g.slots += 2 * len(c.Cluster.Nodes())
+		}
+		groups = append(groups, g)
+		first += g.slots
 	}
 	return groups
 }

@@ -25,6 +25,8 @@ type Config struct {
 	Roam, Canaries       bool
 	TimeLimit, OpTimeout time.Duration
 	Seed                 uint64
+	// Waiters asks for a standing [waiter] at each member.
+	Waiters bool
 	// Companions returns the companions of a workload, and false if it is of a kind that has none.
 	Companions func(workload.Workload) ([]workload.Companion, bool)
 
@@ -42,6 +44,7 @@ type Pool struct {
 	OK, Fail, Info, Mismatch atomic.Int64
 
 	groups   []*clientGroup
+	waiters  []*waiter
 	pacer    *pacer // may be nil
 	rush     rush
 	probe    atomic.Pointer[probe] // nil between probes
@@ -52,7 +55,9 @@ type Pool struct {
 
 // NewPool returns clients that do not call yet.
 func NewPool(c Config) *Pool {
-	return &Pool{Config: c, groups: newClientGroups(c)}
+	p := &Pool{Config: c, groups: newClientGroups(c)}
+	p.waiters = newWaiters(p)
+	return p
 }
 
 // Start lets the clients call until ctx ends or stop is called. The function stop waits for their last calls.
@@ -75,6 +80,9 @@ func (p *Pool) Start(ctx context.Context, began time.Time) (stop func()) {
 	}
 	for _, c := range newCanaries(p) {
 		p.Guard.Spawn(&wg, "a canary", func() { c.work(loading, ctx) })
+	}
+	for _, w := range p.waiters {
+		p.Guard.Spawn(&wg, "a waiter", func() { w.work(loading, ctx) })
 	}
 	return func() { end(); wg.Wait() }
 }
@@ -107,7 +115,10 @@ func (p *Pool) load() workload.Load {
 }
 
 // stride is the distance between the process numbers of one client, so that no two clients share a number.
-func (p *Pool) stride() int { return p.Clients + len(p.groups)*p.nodeCount() }
+func (p *Pool) stride() int {
+	last := p.groups[len(p.groups)-1]
+	return last.first + last.slots
+}
 
 // Describe adds the workloads and the canaries to the description of a run.
 func (p *Pool) Describe(about *history.Test) {
@@ -121,7 +132,7 @@ func (p *Pool) Describe(about *history.Test) {
 		}
 	}
 	for _, g := range p.groups {
-		own := history.Workload{Name: g.Name, Slots: g.clients + len(about.Nodes)}
+		own := history.Workload{Name: g.Name, Slots: g.slots}
 		if judged, ok := g.Workload.(target.CheckerSelector); ok {
 			own.Checkers = judged.Checkers()
 		}

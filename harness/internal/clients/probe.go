@@ -70,8 +70,7 @@ type question struct {
 func (p *Pool) Probe(
 	ctx context.Context, members []string, patience time.Duration, undisturbed func() bool,
 ) (result history.Probe, ok bool) {
-	began := time.Now()
-	pr := &probe{members: members, open: p.questions(members, began)}
+	pr := &probe{members: members, open: p.questions(members, time.Now())}
 	if len(pr.open) == 0 || !p.probe.CompareAndSwap(nil, pr) {
 		return result, false
 	}
@@ -83,7 +82,7 @@ func (p *Pool) Probe(
 			break
 		}
 		if over {
-			return history.Probe{Members: members, Took: time.Since(began), Unanswered: unanswered, Unasked: pr.unasked}, true
+			return history.Probe{Members: members, Unanswered: unanswered, Unasked: pr.unasked}, true
 		}
 	}
 	return result, false
@@ -298,4 +297,21 @@ func (w *worker) callOfKind(f string) (workload.Call, bool) {
 		}
 	}
 	return workload.Call{}, false
+}
+
+// An overdueReporter is a workload that knows when its store should have done something by itself.
+type overdueReporter interface {
+	// Overdue returns work that a leader which has been in office since some time should have finished by asOf, or nil.
+	// It also returns the last time at which a client saw that the work was unfinished.
+	Overdue(leaderSince, asOf time.Time) (*history.Unfinished, time.Time)
+}
+
+// Overdue returns the first answer of the workloads; see [overdueReporter].
+func (p *Pool) Overdue(leaderSince, asOf time.Time) (overdue *history.Unfinished, seen time.Time) {
+	for _, g := range p.groups {
+		if w, ok := g.Workload.(overdueReporter); ok && overdue == nil {
+			overdue, seen = w.Overdue(leaderSince, asOf)
+		}
+	}
+	return overdue, seen
 }

@@ -25,6 +25,29 @@ func (c *Cluster) Revive(ctx context.Context) error {
 	})
 }
 
+// ResumeReplacement goes on with a replacement that its heal could not finish, if there is one. It returns that node
+// and an error if the members still do not agree. Any other failure is left to [Cluster.Revive].
+func (c *Cluster) ResumeReplacement(ctx context.Context) (node string, err error) {
+	unfinished := func(n nodeState) bool { return n.replaced() && len(n.holds) == 0 }
+	healed := c.where(c.names, unfinished)
+	if len(healed) == 0 {
+		return "", nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, rejoinTimeout)
+	defer cancel()
+	node = healed[0] // only one is replaced at a time
+	_ = c.each(healed[:1], func(s *supervisor) error {
+		if unfinished(s.state.get()) { // another fault stream may have acted on it while this one waited for its turn
+			err = c.reconfig.rejoin(ctx, s)
+		}
+		return nil
+	})
+	if !errors.As(err, &notAgreed{}) {
+		return "", nil
+	}
+	return node, err
+}
+
 // RestartExited restarts the nodes that have exited unexpectedly, unless they are being replaced. If all is false, it
 // restarts only those of [Injection.RestartIfExits].
 func (c *Cluster) RestartExited(ctx context.Context, all bool) error {

@@ -51,6 +51,7 @@ type Observer struct {
 type observedNode struct {
 	last     history.Status
 	lastSeen time.Time // zero before the first status
+	changed  time.Time // when it first had the role, term and leader of last
 	// current is last, updated by later claims. It is nil while the node does not answer.
 	current *history.Status
 	claims  map[history.Claim]bool
@@ -148,6 +149,7 @@ func (o *Observer) status(node string, s history.Status) {
 		progresses := s.Role == "leader" && s.Applied > n.progress.applied && time.Since(n.progress.at) >= progressPeriod
 		switch {
 		case first || last.Role != s.Role || last.Term != s.Term || last.Leader != s.Leader:
+			n.changed = n.lastSeen
 			o.record.Observed(node, history.FStatus, Encode(s))
 			o.events.changedRole()
 		case last.Hash != s.Hash || s.Role == "leader" && o.hasOtherLeader(node):

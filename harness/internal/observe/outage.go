@@ -87,6 +87,9 @@ func (o *outage) seeNote(e history.Event) {
 				o.stuck = append(o.stuck, u.Node)
 			}
 		}
+		if u := probe.Unfinished; u != nil {
+			o.stuck = append(o.stuck, u.Leader, cmp.Or(u.Node, u.Leader))
+		}
 	case history.FLeadership:
 		turn := decode[history.Leadership](e)
 		o.unresponsive[e.Node] = o.unresponsive[e.Node] || !turn.Wrote

@@ -1,0 +1,65 @@
+package liveness
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// unfinishedWork returns a stall for each probe whose members answered, but whose leader left some work undone.
+func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
+	for _, p := range j.notes.Probes {
+		u := p.What.Unfinished
+		if u == nil {
+			continue
+		}
+		during := interval{p.At - u.For, p.At}
+		s := stall{interval: during, variant: u.Work, nodes: slices.Compact([]string{cmp.Or(u.Node, u.Leader), u.Leader})}
+		s.proof = []checking.Evidence{checkutil.Observation(p.Index, u.Leader, p.At, "failed a probe").AsCulprit()}
+		failure, known := describeWork(*u)
+		s.why = fmt.Sprintf("%s for %s from %s on, although %s led a healthy majority throughout: %s (the limit is %s)",
+			failure, prose.Seconds(u.For), prose.Seconds(during.from), prose.Quote(u.Leader), prose.Printable(u.Why),
+			j.serveWithin())
+
+		// The harness has seen the same. The verdict rests only on the history.
+		healthy := slices.ContainsFunc(periods, func(h healthyPeriod) bool { return h.covers(during, p.What.Members) })
+		elected := slices.ContainsFunc(j.notes.Claims, func(c history.Said[history.Claim]) bool {
+			return c.At > during.from && c.At <= during.to
+		})
+		switch {
+		case !known:
+			s.doubt = "this release does not know that kind of work"
+		case u.For < j.serveWithin():
+			s.doubt = "it was not awaited for all of that time"
+		case !healthy:
+			s.doubt = "the history does not show that these members were free of faults"
+		case elected:
+			s.doubt = "there was an election meanwhile"
+		default:
+			// A member that forwards calls or answers stale reads may still lack the CPU time to catch up.
+			s.doubt = j.doubt(s.nodes, during, nil)
+		}
+		stalls = append(stalls, s)
+	}
+	return stalls
+}
+
+// describeWork begins a sentence that says what did not happen.
+func describeWork(u history.Unfinished) (failure string, known bool) {
+	switch u.Work {
+	case history.CatchUpWork:
+		return prose.Quote(u.Node) + " did not catch up", true
+	case history.ReplacementWork:
+		return "the replacement of " + prose.Quote(u.Node) + " did not complete", true
+	case history.ExpiryWork:
+		return "a lease did not expire", true
+	case history.LockWork:
+		return "a free lock was not granted", true
+	}
+	return prose.Quote(u.Work) + " was left unfinished", false
+}
