@@ -214,7 +214,7 @@ func scenarioTable(t *testing.T, m *markdown) {
 	const dir = "nemesis/internal/scheduler/"
 	var source []byte
 	comments := map[string]string{}
-	for _, file := range []string{"scenario.go", "servers.go", "probe.go", "watch.go", "operation.go", "peer.go"} {
+	for _, file := range []string{"scenario.go", "servers.go", "probe.go", "watch.go", "peer.go", "rivals.go", "mishaps.go"} {
 		source = append(source, storedBytes(t, root, dir+file)...)
 		for _, d := range declarationsOf(t, dir+file) {
 			if f, ok := d.(*ast.FuncDecl); ok {
@@ -223,9 +223,14 @@ func scenarioTable(t *testing.T, m *markdown) {
 		}
 	}
 	var rows [][]string
+	listed := map[string]bool{}
 	capital := regexp.MustCompile(`[A-Z]`)
-	for _, candidate := range regexp.MustCompile(`\{scenario: (\w+)`).FindAllStringSubmatch(string(source), -1) {
+	for _, candidate := range regexp.MustCompile(`(?:\{scenario:|\tadd\(.*,) (\w\w+)`).FindAllStringSubmatch(string(source), -1) {
 		name := candidate[1]
+		if listed[name] {
+			continue
+		}
+		listed[name] = true
 		require.NotEmpty(t, comments[name], name)
 		rows = append(rows, []string{strings.ToLower(capital.ReplaceAllString(name, " $0")), "It " + comments[name]})
 	}

@@ -50,6 +50,8 @@ const (
 	largeState                // store ballast through one, so that snapshots are large
 	onlyDeletes               // pause all clients of a store with revisions, except for their deletions
 	onlyWatches               // likewise, except for their watches
+	powerOff                  // like crash, but a power failure wherever that is possible
+	slowClock                 // make their timeouts several times as long
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
@@ -86,6 +88,16 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		fallthrough
 	case kill:
 		return plainFault("kill", selector.Up(v, nodes))
+	case powerOff:
+		if c.supports(v, "power") {
+			return inject("power", "lost")
+		}
+		return kill.fault(c, r, v, nodes)
+	case slowClock:
+		with, _ := json.Marshal(map[string]float64{"rate": slowRate}) // cannot fail
+		return &fault.Fault{
+			Family: "clock", Shape: "slow", Nodes: nodes, Deeds: []fault.Action{{Kind: "bend-clock", Nodes: nodes, With: with}},
+		}
 	case isolate:
 		return isolation(v, nodes[0])
 	case checkpoint:

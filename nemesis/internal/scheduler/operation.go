@@ -178,17 +178,6 @@ func Operations() (first, second []string) {
 	return first, second
 }
 
-// operationCandidates returns the scenarios of a search that cause an operation without holding it.
-func operationCandidates(c Catalogue, v fault.View) (parts []candidate) {
-	if c.supports(v, "move-leader") {
-		parts = append(parts, candidate{scenario: failedHandOvers, weight: 8})
-	}
-	if trimsLog(v) {
-		parts = append(parts, candidate{scenario: snapshotAndCalm, weight: 8})
-	}
-	return parts
-}
-
 func trimsLog(v fault.View) bool { return v.LogKept > 0 }
 
 // fixed returns a scenario without variants.
@@ -221,12 +210,6 @@ func fallBehind(r *rand.Rand) []step {
 		return trim(subject)(r)
 	}
 	return trim(subject, transfer(peer), awaitLaunched(handOver, leader))(r)
-}
-
-// snapshotAndCalm makes a follower install a snapshot, and then leaves the cluster alone. Any election would make the
-// new leader start afresh with it (Raft §7).
-func snapshotAndCalm(r *rand.Rand) []step {
-	return slices.Concat(trim(follower)(r), catchUp(follower)(r), []step{surface(), healAll, awaitLongCalm})
 }
 
 // fillSegment makes the members that are not of a role begin a new file of their logs. Some logs go on serving the

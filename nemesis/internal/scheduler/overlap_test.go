@@ -213,7 +213,7 @@ func TestOverlapsNeedFailpoints(t *testing.T) {
 		for seed := range uint64(100) {
 			s := Search(builtIn()).(*search)
 			s.Next(rand.New(rand.NewPCG(seed, 1)), v)
-			if _, ok := s.chosen.(*adaptive).inner.(*overlapping); ok {
+			if _, ok := s.chosen.inner.(*overlapping); ok {
 				runs++
 			}
 		}

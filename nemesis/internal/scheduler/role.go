@@ -17,7 +17,6 @@ const (
 	follower  = "follower"      // one of its followers
 	followers = "followers"     // all of them
 	inStep    = "in-step"       // the followers that are not laggards
-	voters    = "voters"        // all nodes but the old leader and the one that was elected after it
 
 	// These three partition the nodes. The pivot forms a majority with either of the other two.
 	laggards    = "laggards"
@@ -25,9 +24,12 @@ const (
 	leadersSide = "leaders-side"
 
 	// A scenario assigns these itself.
-	few      = "few"      // followers that are a minority of any size
-	replaced = "replaced" // a member that is replaced
-	witness  = "witness"  // a member that is not
+	few       = "few"       // followers that are a minority of any size
+	replaced  = "replaced"  // a member that is replaced
+	witness   = "witness"   // a member that is not
+	loyal     = "loyal"     // the old leader, and followers that are a minority with it
+	returning = "returning" // followers that are a bare majority with the old leader
+	absent    = "absent"    // its other followers
 )
 
 // withoutLeader returns the target selector that describes a role if no leader is known.
@@ -60,12 +62,6 @@ func assignRoles(r *rand.Rand, v fault.View) roles {
 		all: v.Nodes, leader: lead, oldLeader: lead, follower: others[:1], followers: others, inStep: others[spare:],
 		laggards: others[:spare], pivot: others[spare:quorum], leadersSide: slices.Concat(lead, others[quorum:]),
 	}
-}
-
-// elect records a new leader.
-func (of roles) elect(v fault.View) {
-	of[leader] = v.Leaders[:1]
-	of[voters] = selector.Without(v.Nodes, slices.Concat(of[leader], of[oldLeader]))
 }
 
 // assignFew gives the role few to as many followers as the cluster can spare beyond a reserve, or to fewer. Each number

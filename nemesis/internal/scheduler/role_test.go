@@ -9,7 +9,6 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 func aRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
@@ -24,11 +23,6 @@ func TestRoles(t *testing.T) {
 		require.Len(t, slices.Concat(of[pivot], of[leadersSide]), n/2+1)
 		require.Contains(t, of[leadersSide], "n2")
 		require.NotContains(t, of[follower], "n2")
-
-		v.Leaders = []string{"n1", "n2"}
-		of.elect(v)
-		require.Equal(t, []string{"n1"}, of[selector.Leader])
 		require.Equal(t, []string{"n2"}, of[oldLeader])
-		require.Equal(t, v.Nodes[2:], of[voters])
 	}
 }

@@ -46,7 +46,7 @@ func candidates(v fault.View, failpoints bool) []candidate {
 		{scenario: staleLeader, weight: 1},
 		{scenario: pausedLeader, weight: 1},
 		{scenario: lateAnswers, weight: 1},
-		{scenario: lostElection, weight: 2},
+		{scenario: forgetfulVoters, weight: 4},
 		{scenario: shortTerms, weight: 1},
 		{scenario: bareMajority, weight: 1, leaderless: minNodes},
 		{scenario: lateFollowers, weight: 2, leaderless: minNodes},
@@ -117,16 +117,6 @@ func lateAnswers(r *rand.Rand) (steps []step) {
 		)
 	}
 	return steps
-}
-
-// lostElection crashes the winner of an election and its voters before they hear from it. The voters restart along with
-// a node that missed the election, so only their disks record the votes (Raft §5.2).
-func lostElection(r *rand.Rand) []step {
-	return []step{
-		begin(slowDown, everyLink), wait(r, 0.1, 0.5), begin(crash, oldLeader),
-		awaitElection, begin(crash, voters), begin(crash, leader),
-		heal(crash, oldLeader), wait(r, 0.5, 0.9), heal(crash, voters), awaitUp(voters), awaitElection,
-	}
 }
 
 // shortTerms removes each leader soon after its election and brings back the previous one. The logs then end in

@@ -27,14 +27,6 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-func TestLostElection(t *testing.T) {
-	var crashed [][]string
-	for _, f := range perform(t, lostElection, 1, ledByN1(5), true)[1:] {
-		crashed = append(crashed, f.Deeds[0].Nodes)
-	}
-	require.Equal(t, [][]string{{"n1"}, {"n3", "n4", "n5"}, {"n2"}}, crashed, "the old leader, the voters, the winner")
-}
-
 func TestBlackoutsLeaveNoSurvivor(t *testing.T) {
 	v := ledByN1(5)
 	faults := perform(t, blackouts, 1, v, true)
@@ -109,18 +101,17 @@ func tappedView(n int) fault.View {
 
 func TestServerScenarios(t *testing.T) {
 	all := serverCandidates(builtIn(), tappedView(3))
-	require.Len(t, all, 8)
+	require.Len(t, all, 6)
 	for _, p := range all {
 		for n := minNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
-				faults := perform(t, p.scenario, seed, tappedView(n), seed%4 > 0)
-				require.Equal(t, len(p.scenario(aRand())) == 1, len(faults) == 0, "only calm has no fault")
+				require.NotEmpty(t, perform(t, p.scenario, seed, tappedView(n), seed%4 > 0))
 			}
 		}
 	}
 	avoiding := tappedView(3)
 	avoiding.Avoid = []string{target.StalledGoroutines}
-	require.Len(t, serverCandidates(builtIn(), avoiding), 7, "no goroutine is held")
+	require.Len(t, serverCandidates(builtIn(), avoiding), 5, "no goroutine is held")
 	require.Empty(t, serverCandidates(builtIn(), fault.View{Can: []capability.Name{capability.MoveLeader}}))
 }
 

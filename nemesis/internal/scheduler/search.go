@@ -9,25 +9,72 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// search devotes a whole run either to overlaps or to the other scenarios. An overlap takes seconds, so a run that
-// alternated would finish few.
+// search divides a run into three stages. It opens with the scenarios that put two leaders in office, and ends with a
+// stretch that keeps its leader, so that the final checks find what that leader has left undone. In between, it plays
+// either overlaps or the other scenarios. An overlap takes seconds, so a run that alternated would finish few.
 type search struct {
 	Catalogue
-	chosen fault.Director // set by the first call
+	stage  stage
+	chosen *adaptive // set by the first call
 	// writes is the number of acknowledged writes, and quietSince the time since which there was neither one nor a fault.
 	writes     uint64
 	quietSince time.Duration
 	faulty     bool // the last view had a fault
 }
 
+// A stage is a part of a run of a search.
+type stage int
+
+const (
+	opening stage = iota
+	middle
+	ending
+)
+
+// The opening and the ending take these shares of a run.
+const openingShare, endingShare = 0.1, 0.22
+
 func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	if s.chosen == nil {
-		s.chosen = &adaptive{Catalogue: s.Catalogue, inner: s.choose(r, v)}
+		s.chosen = &adaptive{Catalogue: s.Catalogue}
+		s.enter(opening, r, v)
 	}
 	if s.stuck(v) {
 		return fault.Move{Wait: time.Second, Until: []fault.Trigger{acknowledged}}
 	}
+
+	past := v.Elapsed.Seconds() / (v.Elapsed + v.Left).Seconds()
+	switch {
+	case !s.chosen.inner.betweenPlays():
+	case s.stage == opening && past >= openingShare:
+		s.enter(middle, r, v)
+	case s.stage == middle && past >= 1-endingShare:
+		s.enter(ending, r, v)
+	}
 	return s.chosen.Next(r, v)
+}
+
+// enter begins a stage. Only a cluster that can be probed and can lose a member has all three.
+func (s *search) enter(next stage, r *rand.Rand, v fault.View) {
+	staged := v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt
+	switch {
+	case next == opening && staged:
+		s.chosen.inner = only(s.Catalogue, r, v, rivalCandidates(s.Catalogue, v))
+	case next == opening:
+		s.enter(middle, r, v)
+		return
+	case next == middle:
+		s.chosen.inner = s.choose(r, v)
+	case staged:
+		s.chosen.inner = only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
+	}
+	s.stage = next
+}
+
+// only returns a scheduler that plays nothing but some scenarios.
+func only(c Catalogue, r *rand.Rand, v fault.View, scenarios []candidate) *watch {
+	shuffle(r, v, scenarios)
+	return &watch{swarm: newSwarm(c), search: true, onlyRare: true, candidates: scenarios}
 }
 
 // stuck reports whether a cluster without faults has stopped accepting writes. It is then left alone, if need be until
@@ -62,11 +109,14 @@ type overlapping struct {
 func (*overlapping) busy() bool         { return true }
 func (*overlapping) skip(time.Duration) {}
 
+func (o *overlapping) betweenPlays() bool { return o.playing.isOver() }
+
 func (o *overlapping) Next(r *rand.Rand, v fault.View) fault.Move {
 	for {
 		if o.playing == nil {
 			o.playing = newPlay(o.Catalogue, r, o.overlaps.scenario)
 			o.playing.leaderless = !slices.Contains(v.Can, capability.Leader) || v.Adapt && len(v.Leaders) == 0
+			o.playing.brisk = true
 		}
 		if m, over := o.playing.next(r, v); !over {
 			return m

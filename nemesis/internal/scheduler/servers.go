@@ -3,7 +3,6 @@ package scheduler
 import (
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
@@ -21,9 +20,7 @@ func serverCandidates(c Catalogue, v fault.View) (parts []candidate) {
 		return parts
 	}
 	parts = append(parts,
-		candidate{scenario: calm, weight: 10},
 		candidate{scenario: hiddenCommit, weight: 5},
-		candidate{scenario: interruptedElection, weight: 2},
 		candidate{scenario: interruptedTerms, weight: 3},
 	)
 	if c.supports(v, "hold-connection") {
@@ -38,23 +35,6 @@ func serverCandidates(c Catalogue, v fault.View) (parts []candidate) {
 // tapped reports whether the messages between the members are checked.
 func tapped(v fault.View) bool {
 	return slices.Contains(v.Can, capability.LinkTap) && slices.Contains(v.Can, capability.RaftMessages)
-}
-
-// calm leaves the cluster alone for a while. A new leader resets leases and wakes all waiting clients, and a fault
-// excuses a late notification, so the other scenarios would hide bugs in these.
-func calm(*rand.Rand) []step { return []step{awaitCalm} }
-
-// longCalm interrupts a follower, and then leaves the cluster alone until nothing excuses it for lagging. Any election
-// would make the new leader start afresh with it (Raft §5.5).
-func longCalm(r *rand.Rand) []step {
-	away := random.OneOf(r, cutAway, deafen, crash, suspend)
-	return []step{begin(away, follower), awaitWrite, wait(r, 1, 8), heal(away, follower), awaitEffect, awaitLongCalm}
-}
-
-// awaitLongCalm waits for the five seconds that checkers allow after a fault, and for enough heartbeats to judge.
-func awaitLongCalm(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	left := p.left(v, 2*patience) + 5*time.Second
-	return fault.Move{Wait: left}, left <= 0
 }
 
 // removedLeader lets a leader commit its own removal. Its clients still reach it, and it may hear late of its
@@ -84,15 +64,6 @@ func hiddenCommit(r *rand.Rand) []step {
 		begin(cutAway, laggards), awaitLag(laggards), begin(slowSyncs, inStep), awaitEffect,
 		begin(largeEntry, oldLeader), sleep(r, 0.2, 0.4), begin(mute, oldLeader), heal(slowSyncs, inStep),
 		begin(slowDown, everyLink), heal(cutAway, laggards), awaitElection, awaitWrite,
-	}
-}
-
-// interruptedElection crashes the candidate and its voters while a vote is on its way. They restart along with the old
-// leader, and may hold the election of that term again (Raft §5.2).
-func interruptedElection(*rand.Rand) []step {
-	return []step{
-		begin(slowDown, everyLink), awaitEffect, begin(cutAway, oldLeader), awaitMessage(fault.VoteGranted),
-		begin(crash, followers), heal(cutAway, oldLeader), heal(crash, followers), awaitUp(followers), awaitWrite,
 	}
 }
 

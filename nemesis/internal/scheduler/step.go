@@ -27,6 +27,8 @@ type play struct {
 	hidden     []fault.Active // the faults in the background, as of the current view
 	// leaderless says that a random node stands in for the leader, and that steps do not wait for elections.
 	leaderless bool
+	// brisk says that it begins without a pause. A search needs many plays more than it needs load in between.
+	brisk bool
 }
 
 // A faultKey identifies a scenario's fault by its action and the role that it hits.
@@ -37,10 +39,17 @@ type faultKey struct {
 
 // newPlay starts a scenario. All faults are healed before and after its steps, and then the members are probed.
 func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
+	rest := wait(r, 0.5, 2)
+	pause := func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+		if p.brisk {
+			return fault.Move{}, true
+		}
+		return rest(p, r, v)
+	}
 	return &play{
 		Catalogue: c, faults: map[faultKey][]int{}, background: map[faultKey]bool{},
 		steps: slices.Concat(
-			[]step{healAll, awaitUp(all), awaitService, wait(r, 0.5, 2), awaitLeader}, s(r), []step{healAll, probe}),
+			[]step{healAll, awaitUp(all), awaitService, pause, awaitLeader}, s(r), []step{healAll, probe}),
 	}
 }
 
@@ -67,6 +76,9 @@ func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	}
 	return m, true
 }
+
+// isOver reports whether a play, which may be nil, has no move left.
+func (p *play) isOver() bool { return p == nil || len(p.steps) == 0 }
 
 // abandon drops the steps after the current one. If an election is overdue, a heal would hide why, so the faults of a
 // minority are kept until the others have been probed.
@@ -113,7 +125,10 @@ func beginAs(a action, role string, choose func(*play, *rand.Rand, fault.View) *
 // any.
 func heal(a action, role string) step {
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-		ids := p.faults[faultKey{a, role}]
+		healed := func(id int) bool { // by healAll
+			return !slices.ContainsFunc(slices.Concat(v.Standing, p.hidden), func(f fault.Active) bool { return f.ID == id })
+		}
+		ids := slices.DeleteFunc(slices.Clone(p.faults[faultKey{a, role}]), healed)
 		if len(ids) == 0 {
 			return fault.Move{}, true
 		}
@@ -167,15 +182,6 @@ func outlastLease(r *rand.Rand) step {
 		left := p.began.Elapsed + time.Duration(leases*float64(v.Lease)) - v.Elapsed
 		return fault.Move{Wait: left}, left <= 0
 	}
-}
-
-// minCalm is longer than a client waits for a notification.
-const minCalm = 4 * time.Second
-
-// awaitCalm waits for minCalm, and for more than two leases, because a server may keep a lease for twice its TTL.
-func awaitCalm(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	left := p.began.Elapsed + max(minCalm, v.Lease*5/2) - v.Elapsed
-	return fault.Move{Wait: left}, left <= 0
 }
 
 // inFlight bounds the entries that a leader may have written to a cut link. They arrive when the link is healed.
@@ -292,7 +298,7 @@ func awaitElection(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	if len(v.Leaders) == 0 || v.Leaders[0] == p.roles[leader][0] || v.Statuses[v.Leaders[0]].Term < p.term {
 		return p.awaitRoles(v)
 	}
-	p.roles.elect(v)
+	p.roles[leader] = v.Leaders[:1]
 	p.term = v.Statuses[v.Leaders[0]].Term
 	return fault.Move{}, true
 }

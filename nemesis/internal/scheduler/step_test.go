@@ -52,7 +52,7 @@ func performProbing(t *testing.T, s scenario, seed uint64, v fault.View, elects 
 		v.Up = v.Nodes
 		for _, f := range v.Standing {
 			v.Up = selector.Without(v.Up, builtIn().impact(f.Fault.Deeds...).Down)
-			if f.Fault.Aim != everyLink {
+			if f.Fault.Aim != everyLink && f.Fault.Shape != "slow" { // a slow node can win
 				whole = selector.Without(whole, f.Fault.Nodes)
 			}
 		}
@@ -68,8 +68,8 @@ func performProbing(t *testing.T, s scenario, seed uint64, v fault.View, elects 
 }
 
 func TestAPlayWithoutItsElectionIsDropped(t *testing.T) {
-	begun := perform(t, lostElection, 1, ledByN1(3), false)
-	require.Equal(t, oldLeader, begun[len(begun)-1].Aim)
+	begun := perform(t, lateAnswers, 1, ledByN1(3), false)
+	require.Len(t, begun, 2, "only the faults of the first round")
 }
 
 func TestReturningLeaderIsNotAnElection(t *testing.T) {

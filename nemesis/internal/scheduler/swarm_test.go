@@ -136,7 +136,7 @@ func TestDirectors(t *testing.T) {
 			require.Positive(t, beside, "some begin while others come into force")
 			require.Positive(t, held[false], "some faults are over before an election is")
 			require.Positive(t, held[true], "some outlast it")
-			require.Equal(t, spec != "swarm", aims[oldLeader] > 0 && aims[voters] > 0, "%v", aims)
+			require.Equal(t, spec != "swarm", aims[oldLeader] > 0 && aims[returning] > 0, "%v", aims)
 			require.Positive(t, aims[victim])
 		})
 	}

@@ -78,6 +78,7 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 	w.since = v.Elapsed
 	w.playing = newPlay(c, r, next)
 	w.playing.leaderless = w.leaderless(v)
+	w.playing.brisk = w.search
 }
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
@@ -128,9 +129,7 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		if !w.onlyRare || len(w.candidates) == 0 {
 			w.candidates = append(w.commonCandidates(v), w.candidates...)
 		}
-		for i := range w.candidates {
-			w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
-		}
+		shuffle(r, v, w.candidates)
 	}
 	var next *candidate
 	for i, p := range w.candidates {
@@ -141,6 +140,13 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	return next
 }
 
+// shuffle randomizes the order in which candidates are first played.
+func shuffle(r *rand.Rand, v fault.View, all []candidate) {
+	for i := range all {
+		all[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
+	}
+}
+
 // commonCandidates returns the scenarios of a default run.
 func (w *watch) commonCandidates(v fault.View) []candidate {
 	// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
@@ -148,6 +154,7 @@ func (w *watch) commonCandidates(v fault.View) []candidate {
 	parts := append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
 	if !w.search {
 		parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
+		parts = append(parts, keptLeaderCandidates(w.swarm.Catalogue, v)...)
 	}
 	return parts
 }
@@ -155,11 +162,8 @@ func (w *watch) commonCandidates(v fault.View) []candidate {
 // rareCandidates returns the scenarios that pay only over the many runs of a search.
 func rareCandidates(c Catalogue, v fault.View) []candidate {
 	parts := majorityCandidates(c, v, true)
-	if tapped(v) {
-		parts = append(parts, candidate{scenario: longCalm, weight: 3})
-	}
 	if c.withExplicit().supports(v, "remove") {
 		parts = append(parts, candidate{scenario: removedLeader, weight: 3})
 	}
-	return slices.Concat(parts, operationCandidates(c, v), stateCandidates(c.withExplicit(), v))
+	return append(parts, stateCandidates(c.withExplicit(), v)...)
 }

@@ -1,0 +1,69 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// threatens reports whether a fault stops the leader n1, or takes its quorum.
+func threatens(c Catalogue, f fault.Fault, nodes []string) bool {
+	impact := c.impact(f.Deeds...)
+	return slices.Contains(slices.Concat(impact.Down, impact.Disk, impact.Frozen, impact.Clock), "n1") ||
+		impact.CutOff("n1", nodes)
+}
+
+func TestMishapsLeaveTheLeaderInOffice(t *testing.T) {
+	c := builtIn().withExplicit()
+	for n := minNodes; n <= 7; n++ {
+		v := searchView(n)
+		v.MajorityServes = true
+		all := mishaps(c, v)
+		require.Len(t, all, 7)
+		for _, m := range append(all, keptLeaderCandidates(builtIn(), v)...) {
+			for seed := range uint64(20) {
+				faults := performInSearch(t, m.scenario, seed, v)
+				require.NotEmpty(t, faults)
+				for _, f := range faults {
+					require.False(t, threatens(c, f, v.Nodes), "%+v", f)
+				}
+			}
+		}
+	}
+}
+
+func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
+	require.Empty(t, keptLeaderCandidates(builtIn(), ledByN1(3)), "only a probe would show their harm")
+
+	_, probes := performProbing(t, keptLeaderCandidates(builtIn(), promising(3))[0].scenario, 1, promising(3), false)
+	require.GreaterOrEqual(t, len(probes), 4)
+}
+
+func TestARunOfASearchHasThreeStages(t *testing.T) {
+	const faultTime = time.Minute
+	for seed := range uint64(10) {
+		s, v := Search(builtIn()).(*search), searchView(5)
+		v.MajorityServes = true
+		v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}, "n4": {}, "n5": {}}
+		r := rand.New(rand.NewPCG(seed, 1))
+		faults := map[stage]int{}
+		for id := 0; v.Elapsed < faultTime; id++ {
+			v.Left = faultTime - v.Elapsed
+			m := s.Next(r, v)
+			v.Standing = afterHealing(v, m.Heal).Standing
+			if m.Start != nil {
+				faults[s.stage]++
+				require.False(t, s.stage == ending && threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
+				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
+			}
+			v.Elapsed += m.Wait
+		}
+		require.Len(t, faults, 3, "seed %d", seed)
+	}
+}

@@ -1,0 +1,97 @@
+package scheduler
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+func TestALeaderIsKeptInOfficeWithAMinorityOfAnySize(t *testing.T) {
+	for name, s := range map[string]scenario{"paused": pausedMinority, "slow": slowMinority} {
+		sizes := map[int]bool{}
+		for seed := range uint64(40) {
+			faults := perform(t, s, seed, ledByN1(7), true)
+			require.Len(t, faults, 2, name)
+			cut := faults[slices.IndexFunc(faults, func(f fault.Fault) bool { return f.Shape == "halves" })]
+			require.Equal(t, "n1", cut.Nodes[0], name)
+			require.Len(t, cut.Deeds[0].Links, 2*len(cut.Nodes)*(7-len(cut.Nodes)), "the minority stays connected")
+			sizes[len(cut.Nodes)] = true
+		}
+		require.ElementsMatch(t, []int{1, 2, 3}, slices.Collect(maps.Keys(sizes)), name)
+	}
+}
+
+func TestASlowClockNeedsAdjustableClocks(t *testing.T) {
+	v := ledByN1(3)
+	v.Can = capability.Missing(v.Can, []capability.Name{capability.NodeClock}) // as in a run with leases
+	require.Len(t, rivalCandidates(builtIn(), v), 2)
+
+	v.Speed = 5
+	require.Len(t, rivalCandidates(builtIn(), v), 3)
+	require.Equal(t, "clock", perform(t, slowMinority, 1, v, true)[0].Family)
+}
+
+func TestLateAnswersCanBeAvoided(t *testing.T) {
+	// stepsDown returns for how long the old leader's clock ran normally before its links were healed.
+	stepsDown := func(avoid ...string) time.Duration {
+		v := ledByN1(3)
+		v.Avoid = avoid
+		healed := map[int]time.Duration{}
+		r := aRand()
+		for p := newPlay(builtIn(), r, slowMinority); len(healed) < 2; {
+			m, _ := p.next(r, v)
+			for _, id := range m.Heal {
+				healed[id] = v.Elapsed
+			}
+			v.Standing = afterHealing(v, m.Heal).Standing
+			if m.Start != nil {
+				v.Standing = append(v.Standing, fault.Active{ID: len(v.Standing), Fault: *m.Start, Since: v.Elapsed})
+			}
+			if len(v.Standing) == 2 {
+				v.Leaders = []string{"n2"}
+			}
+			v.Elapsed += m.Wait
+		}
+		return healed[1] - healed[0]
+	}
+	require.Zero(t, stepsDown())
+	require.Greater(t, stepsDown(target.LateAnswers), electionTimeout(ledByN1(3)))
+}
+
+func TestForgetfulVotersLosePower(t *testing.T) {
+	for n := minNodes; n <= 7; n++ {
+		for seed := range uint64(10) {
+			faults := slices.DeleteFunc(perform(t, forgetfulVoters, seed, ledByN1(n), true), func(f fault.Fault) bool {
+				return f.Family != "power"
+			})
+			back, away := faults[0].Nodes, faults[1].Nodes
+			require.Len(t, back, n/2, "the old leader needs all of them")
+			require.ElementsMatch(t, ledByN1(n).Nodes[1:], slices.Concat(back, away))
+		}
+	}
+}
+
+func TestTheVotersReturnFirstAndTheWinnerLast(t *testing.T) {
+	voted := func(node string) fault.Trigger { return fault.Trigger{Event: fault.VoteGranted, What: node} }
+	began := tappedView(7)
+	v := began
+	v.Elapsed = time.Minute
+	v.Leaders = []string{"n2", "n1"}
+	v.Events = map[fault.Trigger]uint64{voted("n3"): 1, voted("n5"): 1}
+	for seed := range uint64(20) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		p := &play{began: &began, roles: assignRoles(r, began)}
+		_, done := awaitVotes(r)(p, r, v)
+		require.True(t, done)
+		require.Subset(t, p.roles[returning], []string{"n3", "n5"})
+		require.Contains(t, p.roles[absent], "n2")
+	}
+}
