@@ -51,6 +51,8 @@ type Ledger struct {
 	Inside nemesis.Tried `json:"inside,omitempty"`
 	// Preferred names the failpoints that faults should prefer. Only the input of a run has it, and merging drops it.
 	Preferred []string `json:"preferred,omitempty"`
+	// Omitted names the families of faults that the nemesis "search" leaves out. Only the input of a run has it, too.
+	Omitted []string `json:"omitted,omitempty"`
 	// Settings has up to 20,000 pairs of randomized settings that some run had together.
 	Settings map[string]bool `json:"settings"`
 	// Failpoints says for each failpoint of the server whether a run has passed it.
@@ -163,6 +165,7 @@ func Read(path string) (*Ledger, error) {
 	}
 	l := New(stored.Target)
 	l.Preferred = stored.Preferred
+	l.Omitted = stored.Omitted
 	maps.Copy(l.Findings, stored.Findings)
 	if stored.Archive == nil { // an earlier release followed findings here, so this may be their only trace
 		for signature, f := range stored.Findings {

@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml"
 
@@ -222,6 +223,21 @@ func (r Reproducer) Overlaps() (all [][2]string) {
 		for _, action := range s.Fault.Deeds {
 			for _, then := range action.With.Then {
 				all = append(all, [2]string{action.With.During, then})
+			}
+		}
+	}
+	return all
+}
+
+// Families returns those of some families of faults that its steps inject.
+func (r Reproducer) Families(among func(name string) bool) (all []string) {
+	for _, step := range cmp.Or(r.Schedule, &Schedule{}).Faults {
+		var s struct{ Fault struct{ Family string } }
+		_ = json.Unmarshal(step.object, &s) // a step has either an object or a sentence
+		words := strings.FieldsFunc(step.sentence, func(c rune) bool { return strings.ContainsRune(" :@", c) })
+		for _, name := range append(words, s.Fault.Family) {
+			if among(name) && !slices.Contains(all, name) {
+				all = append(all, name)
 			}
 		}
 	}

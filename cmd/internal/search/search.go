@@ -257,15 +257,7 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 func (s *state) copyLedger(a record.Attempt) (flag string, err error) {
 	tried := ledger.New(s.ledger.Target)
 	tried.Inside.Merge(s.ledger.Inside)
-	for _, t := range s.triggers {
-		for _, o := range t.overlaps {
-			for point, counts := range s.ledger.Inside[o[0]] {
-				if n := counts[o[1]]; n > 0 { // an added number would only put off the next try
-					tried.Inside[o[0]][point][o[1]] = triggerWeight * n
-				}
-			}
-		}
-	}
+	s.steerFromTriggers(tried)
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
 	}

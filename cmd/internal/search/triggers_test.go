@@ -68,6 +68,26 @@ func TestTheOverlapOfAReproducerLooksTried(t *testing.T) {
 	require.Equal(t, counts(2), stored.Inside)
 }
 
+func TestTheRareFaultOfAReproducerIsMostlyLeftOut(t *testing.T) {
+	var said []string
+	s := afterReproducer(t, `schedule:
+  faults:
+    - at 1s compact n1 for 1s
+    - at 1s disk-error:full-once n1 for 1s
+    - at 2s kill n1 for 1s
+`, triggerWeight, &said)
+	var omitted [][]string
+	s.Ended = func(r Run) {
+		input, err := ledger.Read(filepath.Join(s.Out, r.Dir, ledger.InputFile))
+		require.NoError(t, err)
+		omitted = append(omitted, input.Omitted)
+	}
+	finish(t, s)
+
+	require.Equal(t, []string{"log/a has a reproducer, so the search tries this less: disk-error"}, said)
+	require.Equal(t, [][]string{{"disk-error"}, {"disk-error"}, {"disk-error"}, nil}, omitted)
+}
+
 func TestTheSettingsOfAReproducerAreTriedLess(t *testing.T) {
 	const runs = 48
 	var said []string

@@ -169,6 +169,11 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 			return nil, Placement{}, fmt.Errorf("--ledger: %w", err)
 		}
 		s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Inside).Prefer(l.Preferred)
+		if s.Nemesis == "search" { // any other names its faults
+			for _, family := range l.Omitted {
+				delete(s.Parts.Nemeses, family) // Continue has made a copy
+			}
+		}
 	}
 	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
 	about.Workload, about.Nemesis, about.Bug = s.Workload, s.storedNemesis(), strings.Join(s.Bugs, ",")
