@@ -67,7 +67,8 @@ type Test struct {
 	Promise string `json:"promise,omitempty"`
 	// ConsistencyModel is the model that transactions must satisfy; empty is strict serializability.
 	ConsistencyModel string `json:"consistency_model,omitempty"`
-	// Canaries are the processes that keep reading while other calls hang. In Go, see [Notes.ByCanary].
+	// Canaries are the processes that keep reading while other calls hang, and the first ones of the standing waiters.
+	// In Go, see [Notes.ByCanary].
 	Canaries []int `json:"canaries,omitempty"`
 	// Operations lists the operations of the workload. One that never succeeded counts as untested.
 	Operations []string `json:"operations,omitempty"`

@@ -126,6 +126,9 @@ func (p *Pool) Describe(about *history.Test) {
 	for _, c := range newCanaries(p) {
 		about.Canaries = append(about.Canaries, c.process)
 	}
+	for _, w := range p.waiters { // their calls must not make up for a load that is too low either
+		about.Canaries = append(about.Canaries, w.process, w.waker.process)
+	}
 	add := func(list *[]string, name string) {
 		if !slices.Contains(*list, name) {
 			*list = append(*list, name)
