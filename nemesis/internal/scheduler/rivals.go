@@ -82,12 +82,11 @@ func assignLoyal(p *play, r *rand.Rand, _ fault.View) (fault.Move, bool) {
 // them sync again. The old leader has missed that election, and asks for votes in the same term. Only as many return as
 // it needs, so no other can win first (Raft §5.2). At last it may lose power itself, once it has learned its term.
 func forgetfulVoters(r *rand.Rand) []step {
-	steps := []step{begin(slowDown, everyLink), awaitEffect}
-	steps = append(steps, maybe(r, begin(slowSyncs, followers), awaitEffect)...) // a vote may be sent before its sync
-	steps = append(steps,
-		begin(isolate, oldLeader), awaitVotes(r), begin(powerOff, returning), begin(powerOff, absent), awaitEffect,
-		heal(slowSyncs, followers), heal(slowDown, everyLink), heal(isolate, oldLeader), heal(powerOff, returning),
-	)
+	steps := []step{
+		begin(slowDown, everyLink), awaitEffect, begin(isolate, oldLeader), awaitVotes(r),
+		begin(powerOff, returning), begin(powerOff, absent), awaitEffect,
+		heal(slowDown, everyLink), heal(isolate, oldLeader), heal(powerOff, returning),
+	}
 	if r.IntN(4) == 0 {
 		steps = append(steps, awaitTermChange(oldLeader), begin(powerOff, oldLeader), heal(powerOff, oldLeader))
 	}

@@ -52,7 +52,7 @@ func performProbing(t *testing.T, s scenario, seed uint64, v fault.View, elects 
 		v.Up = v.Nodes
 		for _, f := range v.Standing {
 			v.Up = selector.Without(v.Up, builtIn().impact(f.Fault.Deeds...).Down)
-			if f.Fault.Aim != everyLink && f.Fault.Shape != "slow" { // a slow node can win
+			if f.Fault.Aim != everyLink {
 				whole = selector.Without(whole, f.Fault.Nodes)
 			}
 		}
