@@ -1,9 +1,14 @@
 // Package checkers is the registry of checkers. A checker is a pure function from a history to a result. It needs no
 // cluster, so a stored history can be checked again at any time.
 //
-// This package is meant for users. [Default] returns the built-in checkers, [Registry.Run] checks a finished history,
-// and [Registry.Watch] checks a growing one. To add a checker, implement [checking.Checker], and put a [checking.Entry]
-// into the registry.
+// These are the names that matter:
+//
+//   - [Default] returns the built-in checkers, as a [Registry].
+//   - [Registry.Run] checks a finished history, with the checkers that [ForHistory] chooses.
+//   - [Registry.Watch] checks a growing one.
+//
+// To add a checker, implement [checking.Checker], and put a [checking.Entry] into the registry. Nearly all other names
+// here are deprecated aliases of names in the packages below.
 //
 // # Packages
 //

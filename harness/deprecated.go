@@ -17,9 +17,9 @@ const (
 // ErrMismatch proves that a compare-and-set found another value.
 //
 // Deprecated: Use a [target.Refusal] with the reason [history.Mismatch].
-var ErrMismatch = target.ErrMismatch
+var ErrMismatch = target.ErrMismatch //nolint:staticcheck // both are deprecated
 
 // Found is an [ErrMismatch] with the value that the target found.
 //
 // Deprecated: Use a [target.Refusal] with Found and Known.
-type Found = target.Found
+type Found = target.Found //nolint:staticcheck // both are deprecated

@@ -2,6 +2,15 @@
 // records everything as a history. It does not judge the history; package checkers does. To run a test from Go, start
 // with the root package, sunder, which fills in a [Test], calls [Run], and checks the result.
 //
+// These are the names that matter:
+//
+//   - [Test] describes a run, and [Test.Validate] refuses an impossible one.
+//   - [Run] runs it, and reports its [Progress].
+//   - [Interactive] lets a program or a person inject faults meanwhile.
+//   - [LiveChecker] judges the history while it grows.
+//
+// Nearly all others are deprecated aliases of names in the packages below.
+//
 // # The packages below this one
 //
 // Each of these describes what is required of an implementation, and lists its optional interfaces:
@@ -23,8 +32,6 @@
 //
 // The engine is internal. Package control runs processes and impairs links, observe records what nodes report, streams
 // times the faults, and clients makes the calls.
-//
-// All other names in this package are aliases for programs that were written for earlier releases; see aliases.go.
 //
 // # A run
 //

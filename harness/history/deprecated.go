@@ -25,4 +25,6 @@ func (h *History) Faults() ([]Fault, error) {
 }
 
 // Takes is the former name of [Impact].
+//
+// Deprecated: Use [Impact].
 type Takes = Impact

@@ -7,11 +7,13 @@ import (
 )
 
 // ErrMismatch proves that a compare-and-set found another value. Every [Refusal] for [history.Mismatch] matches it.
-// It exists for older programs; use a [Refusal] with the reason [history.Mismatch].
+//
+// Deprecated: Use a [Refusal] with the reason [history.Mismatch].
 var ErrMismatch error = Refusal{Reason: history.Mismatch}
 
 // Found is an [ErrMismatch] with the value that the target found: nil if there was none.
-// It exists for older programs; use a [Refusal] with Found and Known.
+//
+// Deprecated: Use a [Refusal] with Found and Known.
 type Found struct{ Value *string }
 
 // Error implements error.
