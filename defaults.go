@@ -65,6 +65,22 @@ func (r Runner) withDefaults(ctx context.Context, t harness.Test) (harness.Test,
 	if t.Target == nil {
 		return t, errors.New("a test needs a target")
 	}
+
+	// Each step depends on the settings of those before it.
+	steps := []func(*harness.Test) error{
+		setSizeAndLoad, setWorkload, setFaults, applyPromise, r.describe,
+		func(t *harness.Test) error { return setFleetAndDir(ctx, t) },
+	}
+	for _, step := range steps {
+		if err := step(&t); err != nil {
+			return t, err
+		}
+	}
+	return t, nil
+}
+
+// setSizeAndLoad sets the numbers of nodes and clients, the load, and the timeouts. The target's own defaults come first.
+func setSizeAndLoad(t *harness.Test) error {
 	if p, ok := t.Target.(target.DefaultsProvider); ok {
 		own := p.Defaults()
 		set(&t.Nodes, own.Nodes)
@@ -72,92 +88,113 @@ func (r Runner) withDefaults(ctx context.Context, t harness.Test) (harness.Test,
 		set(&t.RecoverTimeout, own.RecoverTimeout)
 	}
 	if err := harness.CheckSize(t.Nodes, t.Clients); err != nil {
-		return t, err
+		return err
 	}
 	set(&t.Nodes, DefaultNodes)
-	variableLoad := false
-	if t.Clients == 0 { // a variable load, as in the command line's default profile
+
+	variableLoad := t.Clients == 0 && t.Tide == nil && t.Rate == 0 // as in the command line's default profile
+	if t.Clients == 0 {
 		t.Clients = DefaultClients
 		if c, ok := t.Target.(target.ClientLimiter); ok && c.MostClients() > 0 {
 			t.Clients = min(t.Clients, c.MostClients())
 		}
-		if t.Tide == nil && t.Rate == 0 {
-			t.Tide, t.Roam, t.Canaries = workloads.Tides(t.Seed, t.Clients), true, true
-			variableLoad = true
-		}
 	}
+	if variableLoad {
+		t.Tide = workloads.Tides(t.Seed, t.Clients)
+		t.Roam = true
+		t.Canaries = true
+	}
+
 	set(&t.TimeLimit, DefaultTimeLimit)
 	set(&t.OpTimeout, DefaultOpTimeout)
 	set(&t.LaunchTimeout, DefaultPatience)
 	set(&t.RecoverTimeout, DefaultPatience)
-	set(&t.MinRate, MinRate(&t, variableLoad))
+	set(&t.MinRate, MinRate(t, variableLoad))
+	return nil
+}
+
+// setWorkload gives a test without a workload the workload register.
+func setWorkload(t *harness.Test) (err error) {
+	if len(t.AllWorkloads()) > 0 {
+		return nil
+	}
+	o := workloads.DefaultRegister()
+	o.Seed = t.Seed
+	if !slices.Contains(target.Capabilities(t.Target), capability.CAS) {
+		o.Mix = workloads.WithoutCAS()
+	}
+	set(&t.About.Workload, "register")
+	t.Workload, err = workloads.NewRegister(o)
+	return err
+}
+
+// setFaults gives a test without fault streams or a schedule the default nemesis.
+func setFaults(t *harness.Test) (err error) {
 	families := nemesis.Default()
 	if t.Deeds == nil {
 		t.Deeds = families.Deeds()
 	}
-	var err error
-	if len(t.AllWorkloads()) == 0 {
-		o := workloads.DefaultRegister()
-		o.Seed = t.Seed
-		if !slices.Contains(target.Capabilities(t.Target), capability.CAS) {
-			o.Mix = workloads.WithoutCAS()
-		}
-		if t.Workload, err = workloads.NewRegister(o); err != nil {
-			return t, err
-		}
-		set(&t.About.Workload, "register")
-	}
 	if t.Lanes == nil && t.Schedule == nil {
 		if t.Lanes, err = families.Parse(DefaultNemesis, DefaultHold, DefaultRest); err != nil {
-			return t, err
+			return err
 		}
 		set(&t.About.Nemesis, DefaultNemesis)
 	}
-	prepareLongFaults(&t)
-	if err := applyPromise(&t); err != nil {
-		return t, err
-	}
-	if err := r.describe(&t); err != nil {
-		return t, err
-	}
+	prepareLongFaults(t)
+	return nil
+}
+
+// setFleetAndDir validates a test, and only then creates its directory. A test without a fleet gets the local one.
+func setFleetAndDir(ctx context.Context, t *harness.Test) (err error) {
 	var offered []capability.Name
 	if b, ok := t.Target.(target.Builder); ok && t.Fleet == nil {
 		if offered, err = b.Build(ctx, os.Stderr); err != nil {
-			return t, err
+			return err
 		}
 	}
-	planned := t // validate before creating the directory
-	if t.Fleet == nil {
-		planned.Fleet = localFleet("", offered) // holds no resources until a run plans it
+	if err := validate(t, offered); err != nil {
+		return err
 	}
-	if err := planned.Validate(); err != nil {
-		return t, err
-	}
-	_, isLocal := planned.Fleet.(*local.Fleet)
-	for _, named := range t.AllWorkloads() {
-		if w, ok := named.Workload.(harness.ProgramChecker); ok && isLocal {
-			if err := w.CheckProgram(&t); err != nil {
-				return t, err
-			}
-		}
-	}
+
 	if t.Dir == "" {
-		if t.Dir, err = NewDir(DefaultOut, t); err != nil {
-			return t, err
+		if t.Dir, err = NewDir(DefaultOut, *t); err != nil {
+			return err
 		}
 		LinkLatest(t.Dir)
 	} else if err := os.MkdirAll(t.Dir, 0o755); err != nil {
-		return t, err
+		return err
 	}
+
 	if t.Fleet == nil {
 		data, err := filepath.Abs(filepath.Join(t.Dir, history.DataDir))
 		if err != nil {
-			return t, err
+			return err
 		}
 		t.Fleet = localFleet(data, offered)
 		set(&t.About.Fleet, "local")
 	}
-	return t, nil
+	return nil
+}
+
+// validate checks a test on its fleet or, if it has none, on a local one that offers some further capabilities.
+func validate(t *harness.Test, offered []capability.Name) error {
+	planned := *t
+	if t.Fleet == nil {
+		planned.Fleet = localFleet("", offered) // holds no resources until a run plans it
+	}
+	if err := planned.Validate(); err != nil {
+		return err
+	}
+
+	_, isLocal := planned.Fleet.(*local.Fleet)
+	for _, named := range t.AllWorkloads() {
+		if w, ok := named.Workload.(harness.ProgramChecker); ok && isLocal {
+			if err := w.CheckProgram(t); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func localFleet(dir string, offered []capability.Name) *local.Fleet {

@@ -66,40 +66,57 @@ func Run(ctx context.Context, t harness.Test) (Outcome, error) { return Runner{}
 // a partial history is checked too, and a violation in it is real. If ctx is canceled, the faults are healed and the
 // history is still checked.
 func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
+	t, err := r.prepare(ctx, t)
+	if err != nil {
+		return Outcome{}, err
+	}
+
+	runErr := r.execute(ctx, t)
+	if errors.Is(runErr, harness.ErrNotBegun) {
+		return Outcome{}, runErr
+	}
+
+	o, err := r.Judge(context.WithoutCancel(ctx), t.Dir, runErr)
+	return o, errors.Join(runErr, err)
+}
+
+// prepare returns the test with its defaults. It also copies the options that decide a verdict into the test's
+// description, so that a later check of the history uses them too.
+func (r Runner) prepare(ctx context.Context, t harness.Test) (harness.Test, error) {
 	model := string(r.Options.ConsistencyModel)
 	if model != "" {
-		t.About.ConsistencyModel = model // the workloads adapt to it, and a later check of the history uses it too
+		t.About.ConsistencyModel = model // first, because the default workloads adapt to it
 	}
 	t, err := r.withDefaults(ctx, t)
 	if err != nil {
-		return Outcome{}, err
+		return t, err
 	}
 	if model != "" && t.About.Promise != "" {
 		t.About.Promise = model
 	}
+
+	t.FailOnKnownBugs = t.FailOnKnownBugs || r.Options.FailOnKnownBugs
 	t.FailOnBugs = slices.Concat(t.FailOnBugs, r.Options.FailOnBugs)
-	t.About.KnownBugs = slices.Concat(t.About.KnownBugs, r.Options.Accepted) // likewise
+	t.About.KnownBugs = slices.Concat(t.About.KnownBugs, r.Options.Accepted)
 	for i, b := range t.About.KnownBugs {
 		t.About.KnownBugs[i].Tolerated = b.Tolerated && !slices.Contains(t.FailOnBugs, b.Name())
 	}
+
 	t.About.Thresholds = slices.Concat(t.About.Thresholds, r.Options.Thresholds)
-	t.FailOnKnownBugs = t.FailOnKnownBugs || r.Options.FailOnKnownBugs
 	t.MemoryLimit = cmp.Or(t.MemoryLimit, r.memoryLimit())
-	stop := func() {}
+	return t, nil
+}
+
+// execute runs the test while checkers watch its history. They can only end it early: the verdict comes from the whole
+// history.
+func (r Runner) execute(ctx context.Context, t harness.Test) error {
 	if t.Judge == nil {
 		notLive := func(name string) bool { return slices.Contains(r.NotLive, name) }
 		live := r.registry().Watch(slices.DeleteFunc(slices.Clone(t.About.Checkers), notLive), r.Options)
-		t.Judge, stop = live, live.Stop
+		defer live.Stop()
+		t.Judge = live
 	}
-	runErr := func() error {
-		defer stop() // even on a panic; the verdict comes from the whole history
-		return harness.Run(ctx, &t)
-	}()
-	if errors.Is(runErr, harness.ErrNotBegun) {
-		return Outcome{}, runErr
-	}
-	o, err := r.Judge(context.WithoutCancel(ctx), t.Dir, runErr)
-	return o, errors.Join(runErr, err)
+	return harness.Run(ctx, &t)
 }
 
 // Judge checks the history in a run directory, and writes the report there. trouble is the error that ended the run
@@ -114,11 +131,13 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 		r.warn("the history", errors.New(warning))
 	}
 	o.History = h
+
 	r.Options.CrossCheck = true
 	if o.Results, err = r.registry().Run(ctx, h, checkers.ForHistory(h), r.Options); err != nil {
 		return o, err
 	}
 	o.Verdict = checking.Worst(o.Results)
+
 	run := reports.Run{Dir: dir, History: h, Results: o.Results}
 	if trouble != nil && !errors.Is(trouble, context.Canceled) {
 		run.Trouble = trouble.Error()
@@ -127,26 +146,32 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 	if r.Judged != nil {
 		r.Judged(o)
 	}
-	// From here on, only a failure to write the results or the report is an error. Others are warnings.
-	_, err = history.Compress(filepath.Join(dir, history.File))
-	if !errors.Is(err, fs.ErrNotExist) { // a missing file is already compressed
-		r.warn("the history stays uncompressed", err)
-	}
-	if s, err := fault.ScheduleOf(h); err == nil {
-		r.warn("the schedule", s.Write(filepath.Join(dir, history.ScheduleFile)))
-	}
-	// Write the results first, so that a failure to render the report does not lose the verdict.
-	if err = errors.Join(run.WriteResults(), page.Write(run, r.Renderers)); err != nil {
-		err = fmt.Errorf("the results cannot be written: %w", err)
-	}
-	if o.Verdict == checking.Valid && trouble == nil {
-		// The nodes' data is needed only to investigate a failure.
+
+	err = r.write(run)
+	if o.Verdict == checking.Valid && trouble == nil { // the nodes' data is needed only to investigate a failure
 		r.warn("nodes' data stays", os.RemoveAll(filepath.Join(dir, history.DataDir)))
 	}
 	if file := filepath.Join(dir, reports.HTMLFile); exists(file) {
 		o.Report = file
 	}
 	return o, err
+}
+
+// write completes the directory of a judged run. Only a failure to write the results or the report is an error.
+func (r Runner) write(run reports.Run) error {
+	_, err := history.Compress(filepath.Join(run.Dir, history.File))
+	if !errors.Is(err, fs.ErrNotExist) { // a missing file is already compressed
+		r.warn("the history stays uncompressed", err)
+	}
+	if s, err := fault.ScheduleOf(run.History); err == nil {
+		r.warn("the schedule", s.Write(filepath.Join(run.Dir, history.ScheduleFile)))
+	}
+
+	// The results come first, so that a failure to render the report does not lose the verdict.
+	if err := errors.Join(run.WriteResults(), page.Write(run, r.Renderers)); err != nil {
+		return fmt.Errorf("the results cannot be written: %w", err)
+	}
+	return nil
 }
 
 // memoryLimit returns the memory that the check of a run may take. A third of the runtime's limit is left for garbage.

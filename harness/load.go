@@ -13,6 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/clients"
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/features"
+	"github.com/sunder-dev/sunder/harness/internal/machine"
 	"github.com/sunder-dev/sunder/harness/internal/streams"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
@@ -43,6 +44,33 @@ type loadPhase struct {
 	// full is closed once the history has reached the memory limit. shortened says that the faults ended for that.
 	full      <-chan struct{}
 	shortened bool
+
+	// These are set when the load starts. background has the goroutines that end with it.
+	processes     []machine.Process
+	stopMeasuring func() history.Machine
+	stopClients   func()
+	background    tasks
+}
+
+func (r *runner) newLoadPhase(endLoad func()) *loadPhase {
+	t := r.test
+	p := &loadPhase{test: t, status: r.status, clients: r.clients, full: r.memory.full, avoid: avoidedTriggers(r.known)}
+	p.faults = streams.Env{
+		Cluster: r.cluster, Ledger: &r.ledger, Record: r.record, Events: r.events, Observer: r.observer,
+		Comparer: r.comparer, Guard: r.guard, EndLoad: endLoad, Seed: t.Seed, Rush: r.clients.RushTo,
+		Upgrading: t.Upgrades(), Slow: t.About.Attached || t.Upgrades() || t.demands(capability.NodeStop),
+	}
+
+	p.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
+	if locator, ok := t.Target.(target.OperationLocator); ok {
+		p.functions = locator.OperationFunctions()
+	}
+	for _, planned := range t.plannedFailovers() {
+		if planned.Obstacle == "" {
+			p.failovers = append(p.failovers, planned.Kind)
+		}
+	}
+	return p
 }
 
 // injectFaults runs all fault streams until shortly before the time limit, until the history is full, or until loading
@@ -51,15 +79,21 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 	t, env := p.test, &p.faults
 	ctx, cancel := context.WithCancel(loading)
 	defer cancel()
-	env.StopFaults, env.WarmUp, env.FailedFast, env.CompleteView = cancel, p.warmUp, p.status.failedFast, p.completeView
+
+	env.StopFaults = cancel
+	env.WarmUp = p.warmUp
+	env.FailedFast = p.status.failedFast
+	env.CompleteView = p.completeView
 	// A probe may outlast the time for faults, or a cluster that gets stuck shortly before would never be judged.
 	env.Probe = func(members []string, undisturbed func() bool) { p.probe(loading, members, undisturbed) }
+
 	running := env.Start(ctx, whole, t.Lanes, t.Schedule, t.rounds(), t.Deeds)
 	if t.Hands != nil {
 		running.Serve(ctx, t.Hands.driver)
 	}
-	var timer sync.WaitGroup
-	env.Guard.Spawn(&timer, "the time limit", func() {
+
+	var limits sync.WaitGroup
+	env.Guard.Spawn(&limits, "the time limit", func() {
 		defer cancel()
 		wait.Sleep(ctx, t.faultTime())
 		due := time.Now()
@@ -67,7 +101,7 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 		p.awaitUpgrade(ctx)
 		p.overtime = time.Since(due)
 	})
-	env.Guard.Spawn(&timer, "the memory limit", func() {
+	env.Guard.Spawn(&limits, "the memory limit", func() {
 		select {
 		case <-ctx.Done():
 		case <-p.full:
@@ -75,9 +109,10 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 			cancel()
 		}
 	})
-	err := p.restartExited(ctx)
+
+	err := p.restartExited(ctx) // until one of the limits ends ctx
 	cancel()
-	timer.Wait()
+	limits.Wait()
 	if p.shortened { // the healed cluster still gets its usual load
 		p.overtime = time.Since(env.Ledger.Began) - t.faultTime()
 	}
@@ -87,7 +122,10 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 // completeView adds to the view of a director what follows from the test.
 func (p *loadPhase) completeView(v *fault.View) {
 	t := p.test
-	v.Timing, v.Speed, v.Avoid, v.Adapt = features.Timing(t.Target), t.Speed, p.avoid, target.Adapts(t.Target)
+	v.Timing = features.Timing(t.Target)
+	v.Speed = t.Speed
+	v.Avoid = p.avoid
+	v.Adapt = target.Adapts(t.Target)
 	v.Failovers = p.failovers
 	v.MajorityServes = t.majorityServes()
 	v.Left = max(0, t.faultTime()-v.Elapsed)
@@ -168,6 +206,7 @@ func (p *loadPhase) coolDown(ctx, loading context.Context) {
 	if !wait.Sleep(loading, time.Until(p.faults.Ledger.Began.Add(p.test.TimeLimit+p.overtime))) && ctx.Err() != nil {
 		return
 	}
+
 	recovering, cancel := context.WithTimeout(ctx, p.status.patience())
 	defer cancel()
 	for succeeded() < enoughCalls && wait.Sleep(recovering, control.PollInterval) {
@@ -176,6 +215,7 @@ func (p *loadPhase) coolDown(ctx, loading context.Context) {
 		p.faults.Events.Await(recovering, seen, fault.Trigger{Event: fault.WriteAcknowledged})
 	}
 	recovered := recovering.Err() == nil
+
 	catchingUp, cancel := context.WithTimeout(loading, maxRateWait)
 	defer cancel()
 	for succeeded() < p.test.MinRate*time.Since(began).Seconds() && wait.Sleep(catchingUp, control.PollInterval) {
