@@ -65,32 +65,43 @@ func run(ctx context.Context, program, out, name string, args []string) (end End
 	end.Dir = name
 	stdout, stderr := &foreign.Tail{Limit: 4 << 10}, &foreign.Tail{Limit: 4 << 10}
 	child := exec.CommandContext(ctx, program, append([]string{"run", "--quiet", "--out", out}, args...)...)
-	child.Stdout, child.Stderr = stdout, stderr
+	child.Stdout = stdout
+	child.Stderr = stderr
 	child.Env = append(os.Environ(), OwnFlagsEnv+"=1")
 	child.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
 	child.WaitDelay = 3 * time.Minute
+
 	if err := child.Start(); err != nil {
 		return end, err
 	}
 	err = child.Wait()
 	end.CPU = child.ProcessState.UserTime() + child.ProcessState.SystemTime()
 	end.Stderr = stderr.Raw()
+
 	if last := stdout.LastLine(); name == "" && filepath.Base(last) == reports.HTMLFile {
 		end.Dir = filepath.Base(filepath.Dir(last))
 	}
 	if end.Dir != "" {
-		if s, err := reports.ReadSummary(filepath.Join(out, end.Dir)); err == nil {
-			end.Summary, end.Trouble = &s, reports.Trouble(filepath.Join(out, end.Dir))
-		} else if !errors.Is(err, os.ErrNotExist) {
-			end.Stderr += "\n" + err.Error()
-		}
+		end.readResults(filepath.Join(out, end.Dir))
 	}
+
 	end.Code = child.ProcessState.ExitCode()
 	if end.Code < 0 { // it was killed
 		return end, fmt.Errorf("%w: %s", err, end.Stderr)
 	}
 	return end, nil
+}
+
+// readResults reads what the run has written, however its process ended.
+func (e *Ended) readResults(dir string) {
+	switch s, err := reports.ReadSummary(dir); {
+	case err == nil:
+		e.Summary = &s
+		e.Trouble = reports.Trouble(dir)
+	case !errors.Is(err, os.ErrNotExist):
+		e.Stderr += "\n" + err.Error()
+	}
 }
 
 // CommandLine returns the shell command for a run with these arguments.

@@ -45,6 +45,7 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 			code = child.Error
 		}
 	}()
+
 	runDir, declared := cutRunDir(args)
 	a := app{Catalogue: c, args: args, runDir: runDir}
 	root := a.newRoot()
@@ -64,7 +65,11 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 	} else {
 		err = asChild(ctx, runDir, stdout, root.ExecuteContext)
 	}
+	return exitCode(err, stdout, stderr)
+}
 
+// exitCode returns the exit code for the error of a command, and prints the error unless the command has done so.
+func exitCode(err error, stdout, stderr io.Writer) int {
 	var verdict verdictError
 	var usage cmdline.UsageError
 	var exit cmdline.ExitCode

@@ -26,7 +26,6 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
@@ -56,11 +55,13 @@ fix how calls and faults interleave, so a repeated run can miss the bug.`,
 	return cmd
 }
 
+// run plans a test, opens its fleet, runs it, and returns the error for its exit code.
 func (f *runFlags) run(cmd *cobra.Command) error {
 	if !cmd.Flags().Changed("seed") {
 		f.spec.Seed = uint64(rand.Uint32()) // the only unseeded choice; it is printed and recorded
 	}
 	repeat := f.spec.CommandLine("sunder " + cmd.Name()) // before the profile adds its settings
+
 	p, err := f.plan()
 	if err != nil {
 		return cmdline.Usage(cmd, err)
@@ -69,6 +70,7 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	if f.dryRun {
 		return describePlan(cmd.OutOrStdout(), p)
 	}
+
 	pin, err := p.Source.Pin(cmd.Context(), cmd.ErrOrStderr())
 	if err != nil {
 		return err
@@ -76,32 +78,59 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	if err := p.Settle(cmd.Context(), f.spec.Parts.FleetOptions, spec.SettleTimeout); err != nil {
 		return err
 	}
-	test, fleet := p.Test, f.spec.Parts.FleetOptions[p.Test.About.Fleet]
+	fleet := f.spec.Parts.FleetOptions[p.Test.About.Fleet]
+
+	// For a sandboxed fleet, this function runs twice: sunder starts itself again inside the sandbox.
+	sandbox, sandboxed := fleet.(provider.Sandboxed)
+	inSandbox := sandboxed && sandbox.Inside()
+	ofJob := f.runDir != "" // a job would quote the introduction as the reason of an error
+	if !inSandbox && !ofJob {
+		f.introduce(cmd.ErrOrStderr(), p)
+	}
+	if sandboxed && !inSandbox {
+		return f.enterSandbox(cmd, sandbox, p, pin)
+	}
+
+	if err := f.openFleet(cmd, fleet, p); err != nil {
+		return err
+	}
+	return f.execute(cmd, fleet, p, repeat)
+}
+
+// introduce prints the plan, and warns of flags that are probably mistakes.
+func (f *runFlags) introduce(w io.Writer, p *spec.Plan) {
+	introducePlan(console.New(w), p, f.verbose)
+	f.check.Accept.WarnOfMistakes(w, f.Checkers)
+	console.Warn(w, "--expect", f.spec.Expect.Doubts(f.Checkers))
+}
+
+// enterSandbox repeats the command inside a sandbox, with the choices made so far, and returns its exit code. pin
+// selects the snapshot of a working tree.
+func (f *runFlags) enterSandbox(cmd *cobra.Command, sandbox provider.Sandboxed, p *spec.Plan, pin []string) error {
+	name := p.Test.About.Fleet
+	args := slices.Concat(f.args, []string{"--seed", strconv.FormatUint(f.spec.Seed, 10), "--fleet", name}, pin)
 	config := p.Config
 	config.Say = cmd.ErrOrStderr()
-	enclosed, isEnclosed := fleet.(provider.Sandboxed)
-	inner := isEnclosed && enclosed.Inside() // the outer process has already printed this
-	ofJob := f.runDir != ""                  // a job quotes this output as the reason of an error
-	if !inner && !ofJob {
-		introducePlan(console.New(cmd.ErrOrStderr()), p, f.verbose)
-		f.check.Accept.WarnOfMistakes(cmd.ErrOrStderr(), f.Checkers)
-		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Doubts(f.Checkers))
+	if f.spec.Manual {
+		config.Typed = terminalInput()
 	}
-	if isEnclosed && !enclosed.Inside() {
-		args := append(slices.Clone(f.args), "--seed", strconv.FormatUint(f.spec.Seed, 10), "--fleet", test.About.Fleet)
-		args = append(args, pin...)
-		if f.spec.Manual {
-			config.Typed = terminalInput()
-		}
-		code, err := enclosed.Enter(cmd.Context(), config, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
-		if err != nil {
-			return fmt.Errorf("fleet %s: %w", test.About.Fleet, err)
-		}
-		return cmdline.ExitCode(code)
+
+	code, err := sandbox.Enter(cmd.Context(), config, args, cmd.OutOrStdout(), cmd.ErrOrStderr())
+	if err != nil {
+		return fmt.Errorf("fleet %s: %w", name, err)
 	}
+	return cmdline.ExitCode(code)
+}
+
+// openFleet gives the test its directory and its fleet. It leaves no directory behind if it fails.
+func (f *runFlags) openFleet(cmd *cobra.Command, fleet provider.Options, p *spec.Plan) (err error) {
+	test := p.Test
 	if test.Dir, err = f.makeDir(test); err != nil {
 		return cmdline.Usage(cmd, fmt.Errorf("--out: %w", err))
 	}
+
+	config := p.Config
+	config.Say = cmd.ErrOrStderr()
 	config.Dir = test.Dir
 	var facts map[string]string
 	if test.Fleet, facts, err = fleet.Open(cmd.Context(), config); err != nil {
@@ -110,43 +139,60 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 	if err := f.spec.FitSpeed(p); err != nil {
 		return errors.Join(cmdline.Usage(cmd, err), test.Fleet.Close(), os.Remove(test.Dir))
 	}
+
 	sunder.LinkLatest(test.Dir)
 	maps.Copy(test.About.Build, facts)
-	show := console.NewProgress(cmd.ErrOrStderr())
-	if !f.quiet {
-		test.Progress = show.Update
-	}
+	return nil
+}
+
+// execute runs a test whose fleet is open, and prints its progress and its result. repeat is the command that repeats
+// it.
+func (f *runFlags) execute(cmd *cobra.Command, fleet provider.Options, p *spec.Plan, repeat string) error {
+	test, stderr := p.Test, cmd.ErrOrStderr()
 	say := cmd.OutOrStdout()
 	if f.format == cmdline.JSON { // standard output is reserved for the JSON document
-		say = cmd.ErrOrStderr()
+		say = stderr
+	}
+	progress := console.NewProgress(stderr)
+	if !f.quiet {
+		test.Progress = progress.Update
 	}
 	if f.spec.Manual {
 		stop := f.enableManualFaults(cmd, say, test, fleet)
 		defer stop()
 	}
-	options := f.check.Options(cmd.ErrOrStderr())
+
+	options := f.check.Options(stderr)
 	options.FailOnKnownBugs = options.FailOnKnownBugs || test.FailOnKnownBugs
 	test.About.Libraries = f.spec.Libraries(p, options.Accepted)
 	test.About.RaceDetector = p.Source != nil && p.Source.Recipe.Race
-	runner := f.runner(options, cmd.ErrOrStderr())
+
+	runner := f.runner(options, stderr)
 	runner.NotLive = f.notLive(runner, test)
-	runner.Judged = func(o sunder.Outcome) {
-		show.End()
-		if !f.quiet && !console.IsTerminal(cmd.ErrOrStderr()) {
-			fmt.Fprintln(cmd.ErrOrStderr()) // after the progress lines, which only a terminal erases
-		}
-		f.check.Accept.WarnOfMatches(cmd.ErrOrStderr(), f.Checkers, o.History, o.Results)
-		console.Warn(cmd.ErrOrStderr(), "--expect", checkflags.AbsentCheckers(f.spec.Expect, o.Results))
-		console.Warn(cmd.ErrOrStderr(), "--expect", f.spec.Expect.Outdated(o.Summary))
-		f.say(console.New(say), o)
-		fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
-		if o.Verdict == checking.Invalid && !f.spec.Manual && p.Mode == nil {
-			fmt.Fprintf(say, "next: sunder shrink %[1]s, or sunder repeat %[1]s\n", child.Quote(shortPath(o.Dir)))
-		}
+	runner.Judged = func(o sunder.Outcome) { // the verdict is printed while the report is still being written
+		progress.End()
+		f.printResult(say, stderr, p, o, repeat)
 	}
 	outcome, err := runner.Run(cmd.Context(), *test)
-	show.End()
+	progress.End()
 	return f.conclude(cmd, say, outcome, err)
+}
+
+// printResult prints the warnings, the summary and the verdict of a run, and the commands for the next step.
+func (f *runFlags) printResult(say, stderr io.Writer, p *spec.Plan, o sunder.Outcome, repeat string) {
+	if !f.quiet && !console.IsTerminal(stderr) {
+		fmt.Fprintln(stderr) // after the progress lines, which only a terminal erases
+	}
+	f.check.Accept.WarnOfMatches(stderr, f.Checkers, o.History, o.Results)
+	console.Warn(stderr, "--expect", checkflags.AbsentCheckers(f.spec.Expect, o.Results))
+	console.Warn(stderr, "--expect", f.spec.Expect.Outdated(o.Summary))
+
+	f.say(console.New(say), o)
+	fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
+	repeatable := !f.spec.Manual && p.Mode == nil
+	if o.Verdict == checking.Invalid && repeatable {
+		fmt.Fprintf(say, "next: sunder shrink %[1]s, or sunder repeat %[1]s\n", child.Quote(shortPath(o.Dir)))
+	}
 }
 
 // notLive returns the checkers that must not end the load.
@@ -186,71 +232,6 @@ func (f *runFlags) writeIndex() error {
 	return index.Write(f.out)
 }
 
-// describePlan prints what a run would do. It does not ask whether the fleet works, because that starts processes.
-func describePlan(w io.Writer, p *spec.Plan) error {
-	if p.Mode != nil {
-		return p.Mode.Describe(w, p.Test)
-	}
-	introducePlan(console.New(w), p, true)
-	console.New(w).UnverifiedSettings(p.Test.About.Settings)
-	_, err := fmt.Fprintln(w, "This was a dry run: nothing was built or started.")
-	return err
-}
-
-// introducePlan prints the target, fleet, duration and seed of the test.
-func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
-	t := p.Test
-	out.Linef("Testing %s on %s (fleet %s) for %s with seed %d.",
-		t.About.Target, prose.Count(t.Nodes, "node"), t.About.Fleet, spec.Duration(t), t.Seed)
-	parts := fmt.Sprintf("Workload: %s (%s). Nemesis: %s.",
-		strings.ReplaceAll(t.About.Workload, ",", ", "), prose.Count(t.Clients, "client"),
-		history.NemesisTitle(t.About.Nemesis))
-	if t.About.Bug != "" {
-		parts += " Planted bug: " + t.About.Bug + "."
-	}
-	if t.Speed > 1 {
-		parts += fmt.Sprintf(" The servers' clocks run %d times as fast.", t.Speed)
-	}
-	out.Linef("%s", parts)
-	out.Settings(t.About.Settings, verbose)
-	warnOfSettings(out, p)
-	if verbose || p.FellBack {
-		out.Linef("Fleet %s: %s.", t.About.Fleet, console.OneLine(p.Why))
-	}
-	switch _, serverFlags := p.Randomized["target-flag"]; {
-	case len(p.Randomized) == 0 || p.Profile == spec.ProfileFixed:
-	case verbose:
-		out.Linef("Randomized from the seed: %s", p.RandomizedFlags())
-	case serverFlags:
-		out.Linef("Other settings, server flags included, are randomized; --verbose lists them.")
-	case t.About.Settings != nil:
-		out.Linef("The load is randomized, but no server setting is; --verbose has the details.")
-	default:
-		out.Linef("Other settings are randomized; --verbose lists them.")
-	}
-	if verbose {
-		fmt.Fprintln(out, "With all settings:", console.EscapeLine(t.About.Command))
-	}
-	fmt.Fprintln(out)
-}
-
-// warnOfSettings prints the target's warnings.
-func warnOfSettings(out console.Printer, p *spec.Plan) {
-	for _, h := range p.Test.About.Hazards {
-		out.Item("Warning: ", h.String()+".")
-	}
-	if p.Randomized["nodes"] != "" && slices.ContainsFunc(p.Test.About.Settings, func(s history.Setting) bool {
-		return s.Source == history.FromFile
-	}) {
-		out.Item("Note: ", "the number of nodes is random. Give --nodes to match your cluster.")
-	}
-	if w, ok := p.Test.Target.(target.Warner); ok {
-		for _, warning := range w.Warnings() {
-			out.Item("Warning: ", warning+".")
-		}
-	}
-}
-
 // runner returns a runner with the catalogue's checkers, which writes warnings to w.
 func (a app) runner(o checking.Options, w io.Writer) sunder.Runner {
 	return sunder.Runner{
@@ -287,6 +268,7 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 			err = errors.Join(err, writeDocument(cmd.OutOrStdout(), o))
 		}
 	}
+
 	switch {
 	case f.spec.Expect.AllowsViolation() && o.Results != nil:
 		return f.judge(cmd.ErrOrStderr(), o, err)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -124,42 +125,54 @@ unknown or did not run; else 0.`,
 	return cmd
 }
 
+// run reads a suite, runs this shard of it, and returns the error for its exit code.
 func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	s, err := f.readSuite(name)
-	var all []suite.Cell // of all shards
-	if err == nil {
-		all = s.Cells
-		s.Cells, err = f.choose(s.Cells)
-	}
-	if err == nil && f.resume && f.out == "" {
-		err = errors.New("--resume needs the suite's directory; name it with --out")
-	}
-	if err == nil && cmd.Flags().Changed("time-limit") && f.timeLimit <= 0 {
-		err = fmt.Errorf("--time-limit must be above 0, got %s", f.timeLimit)
-	}
-	if err == nil && f.jobs < 1 {
-		err = fmt.Errorf("--jobs must be at least 1, got %d", f.jobs)
-	}
-	if err == nil && f.budget < 0 {
-		err = fmt.Errorf("--time-budget must not be negative, got %s; 0 means no limit", f.budget)
-	}
 	if err != nil {
 		return cmdline.Usage(cmd, err)
 	}
+	all := s.Cells // of all shards
+	if s.Cells, err = f.choose(all); err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+	if err := f.validate(cmd); err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+
 	checkflags.WarnOfSuite(cmd.ErrOrStderr(), f.Checkers, s.Cells)
 	if f.list {
-		if console.IsTerminal(cmd.OutOrStdout()) {
-			fmt.Fprintln(cmd.OutOrStdout(), "EXPECTS  NAME")
-		}
-		for _, c := range s.Cells {
-			fmt.Fprintf(cmd.OutOrStdout(), "%-7s  %s\n", c.Expect, c.Name())
-		}
+		listTestCases(cmd.OutOrStdout(), s.Cells)
 		return nil
 	}
+
 	plan, err := f.plan(cmd, s, all)
 	if err != nil {
 		return err
 	}
 	plan.Series = suiteSeries(name)
 	return f.execute(cmd, plan, s.Cells, all)
+}
+
+// validate checks the flags that do not depend on the suite.
+func (f *suiteFlags) validate(cmd *cobra.Command) error {
+	switch {
+	case f.resume && f.out == "":
+		return errors.New("--resume needs the suite's directory; name it with --out")
+	case cmd.Flags().Changed("time-limit") && f.timeLimit <= 0:
+		return fmt.Errorf("--time-limit must be above 0, got %s", f.timeLimit)
+	case f.jobs < 1:
+		return fmt.Errorf("--jobs must be at least 1, got %d", f.jobs)
+	case f.budget < 0:
+		return fmt.Errorf("--time-budget must not be negative, got %s; 0 means no limit", f.budget)
+	}
+	return nil
+}
+
+func listTestCases(w io.Writer, cases []suite.Cell) {
+	if console.IsTerminal(w) {
+		fmt.Fprintln(w, "EXPECTS  NAME")
+	}
+	for _, c := range cases {
+		fmt.Fprintf(w, "%-7s  %s\n", c.Expect, c.Name())
+	}
 }

@@ -24,54 +24,67 @@ func (a app) readSuite(name string) (*suite.Suite, error) {
 
 // readSuite validates the tests as the flags will change them. Even a seed matters, since it decides other settings.
 func (f *suiteFlags) readSuite(name string) (*suite.Suite, error) {
-	a := f.app
-	selected := f.selector()
-	text, err := embeddedSuites.ReadFile(path.Join("suites", name+".yaml"))
-	file := name + ".yaml"
-	if name == bugSuite {
-		text, err = a.bugSuiteText()
-	}
+	file, text, err := f.suiteText(name)
 	if err != nil {
-		if text, err = yamlfile.Read(name); err != nil {
-			return nil, fmt.Errorf("%w; the built-in suites are %s", err, strings.Join(a.suiteNames(), ", "))
-		}
-		file = name
+		return nil, err
 	}
-	flags := newRunCommand(a).Flags()
-	s, err := suite.Parse(file, text, suite.Rules{
-		Flag: func(name, value string) error {
-			if flags.Lookup(name) == nil {
-				return fmt.Errorf("sunder run has no flag --%s", name)
-			}
-			if value == "" && cmdline.NeedsValue(name) {
-				return nil // it cancels a flag of the suite, or else is refused with its test
-			}
-			value, err := targetset.ResolveExample(name, value)
-			if err != nil {
-				return err
-			}
-			return flags.Set(name, value)
-		},
-		Cell: func(c suite.Cell) error {
-			if err := resolveExamples(c); err != nil {
-				return err
-			}
-			c = f.override(c)
-			if f.fleet != "" && !selected(c) { // it need not suit that fleet
-				return nil
-			}
-			if !c.Expect.AllowsViolation() {
-				return a.try(c.Args())
-			}
-			return a.tryExpecting(c.Args(), c.Expect)
-		},
-		Expect: func(e reports.Expectation) error { return e.Check(a.Checkers) },
-	})
+	s, err := suite.Parse(file, text, f.rules())
 	if err != nil {
 		return nil, err
 	}
 	s.Name = strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	return s, nil
+}
+
+// suiteText returns the built-in suite with a name, or else the file at that path.
+func (a app) suiteText(name string) (file string, text []byte, err error) {
+	text, err = embeddedSuites.ReadFile(path.Join("suites", name+".yaml"))
+	if name == bugSuite {
+		text, err = a.bugSuiteText()
+	}
+	if err == nil {
+		return name + ".yaml", text, nil
+	}
+
+	if text, err = yamlfile.Read(name); err != nil {
+		return "", nil, fmt.Errorf("%w; the built-in suites are %s", err, strings.Join(a.suiteNames(), ", "))
+	}
+	return name, text, nil
+}
+
+// rules returns the checks of a suite's parts. They find every usage error of its runs before the first one starts.
+func (f *suiteFlags) rules() suite.Rules {
+	flags, selected := newRunCommand(f.app).Flags(), f.selector()
+	checkFlag := func(name, value string) error {
+		if flags.Lookup(name) == nil {
+			return fmt.Errorf("sunder run has no flag --%s", name)
+		}
+		if value == "" && cmdline.NeedsValue(name) {
+			return nil // it cancels a flag of the suite, or else is refused with its test
+		}
+		value, err := targetset.ResolveExample(name, value)
+		if err != nil {
+			return err
+		}
+		return flags.Set(name, value)
+	}
+
+	checkTestCase := func(c suite.Cell) error {
+		if err := resolveExamples(c); err != nil {
+			return err
+		}
+		c = f.override(c)
+		switch {
+		case f.fleet != "" && !selected(c): // it need not suit that fleet
+			return nil
+		case c.Expect.AllowsViolation():
+			return f.app.tryExpecting(c.Args(), c.Expect)
+		}
+		return f.app.try(c.Args())
+	}
+
+	checkExpectation := func(e reports.Expectation) error { return e.Check(f.Checkers) }
+	return suite.Rules{Flag: checkFlag, Cell: checkTestCase, Expect: checkExpectation}
 }
 
 // override returns a test case as the flags change it.

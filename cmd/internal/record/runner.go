@@ -43,34 +43,44 @@ type progress struct {
 
 // Run starts a suite, or resumes it if the directory has one with this plan. It runs the test cases that have no result
 // yet, and publishes the result after each. It stops with an error if the record cannot be written.
-func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
-	if len(d.record.Jobs) > 0 && d.CheckResume(plan) == nil {
-		err = d.resume(ctx)
-	} else {
-		err = d.Start(ctx, plan)
-	}
-	if err != nil {
+func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) error {
+	if err := d.startOrResume(ctx, plan); err != nil {
 		return err
 	}
 
-	p := &progress{Runner: r, dir: d}
-	cases := d.job().cases()
-	var missing []int
-	for i, settled := range d.record.Background.applyTo(d.Job()).settled() {
-		if !settled {
-			missing = append(missing, i)
-		}
-	}
-	p.done = len(cases) - len(missing)
-	p.publish()
+	cases, missing := d.job().cases(), d.unsettled()
+	p := &progress{Runner: r, dir: d, done: len(cases) - len(missing)}
+	p.publish() // a kill from here on leaves a result that is not green
+
 	if r.Ready != nil && len(missing) > 0 {
 		if err := r.Ready(ctx); err != nil {
 			return err
 		}
 	}
+	return p.runAll(ctx, cases, missing)
+}
 
-	slots := make(chan struct{}, r.Jobs)
-	var wait sync.WaitGroup
+func (d *Dir) startOrResume(ctx context.Context, plan Plan) error {
+	if len(d.record.Jobs) > 0 && d.CheckResume(plan) == nil {
+		return d.resume(ctx)
+	}
+	return d.Start(ctx, plan)
+}
+
+// unsettled returns the indices of the test cases that have no result yet.
+func (d *Dir) unsettled() (missing []int) {
+	for i, settled := range d.record.Background.applyTo(d.Job()).settled() {
+		if !settled {
+			missing = append(missing, i)
+		}
+	}
+	return missing
+}
+
+// runAll runs some of the test cases in order, with up to Jobs at a time.
+func (p *progress) runAll(ctx context.Context, cases []reports.Outcome, missing []int) error {
+	slots := make(chan struct{}, p.Jobs)
+	var running sync.WaitGroup
 	for _, i := range missing {
 		slots <- struct{}{}
 		o := cases[i]
@@ -80,19 +90,25 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) (err error) {
 			<-slots
 			continue
 		}
-		wait.Go(func() {
+
+		running.Go(func() {
 			defer func() { <-slots }()
-			a, err := p.attempt(ctx, i)
-			if a.End != nil {
-				a.End = new(d.record.Background.apply(*a.End))
-				o = a.outcome(o)
-			}
-			p.publish()
-			p.end(o, err)
+			p.runOne(ctx, i, o)
 		})
 	}
-	wait.Wait()
+	running.Wait()
 	return p.failure
+}
+
+// runOne makes an attempt at a test case, and publishes the result before it announces it.
+func (p *progress) runOne(ctx context.Context, i int, o reports.Outcome) {
+	a, err := p.attempt(ctx, i)
+	if a.End != nil {
+		a.End = new(p.dir.record.Background.apply(*a.End))
+		o = a.outcome(o)
+	}
+	p.publish()
+	p.end(o, err)
 }
 
 // begin returns [Running] if a test case may start, and otherwise the reason why not.

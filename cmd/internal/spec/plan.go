@@ -51,41 +51,17 @@ type Mode interface {
 // Plan decides the settings that the flags leave open, and builds the test. Its errors are usage errors. The caller
 // closes the test's target.
 func (s *Spec) Plan() (_ *Plan, err error) {
-	flags := s.flags
-	s.Given = map[string]bool{}
-	flags.Visit(func(flag *pflag.Flag) { s.Given[flag.Name] = true })
-	auth := flags.Lookup("auth")
-	s.auth = auth != nil && auth.Value.String() == "true"
-	apply := func(settings Settings, err error) error {
-		if err != nil {
-			return err
-		}
-		for _, name := range slices.Sorted(maps.Keys(settings)) {
-			if flags.Lookup(name) == nil { // no entry of this catalogue has the option
-				delete(settings, name)
-				continue
-			}
-			if err := flags.Set(name, settings[name]); err != nil {
-				return fmt.Errorf("profile %s: --%s %s: %w", s.Profile, name, settings[name], err)
-			}
-			s.Given[name] = true
-		}
-		return nil
-	}
+	s.noteGivenFlags()
 	system, err := s.resolveTarget()
 	if err != nil {
 		return nil, err
 	}
-	if err := apply(s.implied(system.Entry)); err != nil {
+	randomized, err := s.chooseSettings(system)
+	if err != nil {
 		return nil, err
 	}
-	random, err := s.randomize(system)
-	if err := apply(random, err); err != nil {
-		return nil, err
-	}
-	if s.Profile == ProfileFailover {
-		random = nil // its settings are constant
-	}
+
+	// Some settings configure the target, and the fallbacks in turn depend on what that target can do.
 	if system.Target, err = s.newTarget(system); err != nil {
 		return nil, err
 	}
@@ -101,21 +77,88 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 			return nil, err
 		}
 	}
-	if err := apply(s.fallbacks(system), nil); err != nil {
+	if err := s.apply(s.fallbacks(system)); err != nil {
 		return nil, err
 	}
-	about.Started, about.Command = time.Now(), s.command()
-	about.Options, about.Drawn = optionsOf(flags), slices.Sorted(maps.Keys(random))
-	about.Build, about.Lesson = sunder.BuildInfo(), s.Lesson
-	about.Hunt = s.Parts.Targets.ReproCommand(s.Bugs)
-	about.Unrelated = s.Parts.Targets.UnrelatedTo(s.Bugs, s.Parts.Checkers)
+
+	s.describeSettings(&about, randomized)
 	test, where, err := s.build(system, about)
 	if err != nil {
 		return nil, err
 	}
+	s.describeTarget(test, system)
+	return &Plan{
+		Test: test, Placement: where, Profile: s.Profile, Randomized: randomized, Mode: mode, Source: system.Source,
+	}, nil
+}
+
+// noteGivenFlags remembers which flags the user gave, before sunder sets any.
+func (s *Spec) noteGivenFlags() {
+	s.Given = map[string]bool{}
+	s.flags.Visit(func(flag *pflag.Flag) { s.Given[flag.Name] = true })
+	auth := s.flags.Lookup("auth")
+	s.auth = auth != nil && auth.Value.String() == "true"
+}
+
+// chooseSettings applies the settings that the user's flags imply, and then those of the profile. It returns the
+// randomized ones.
+func (s *Spec) chooseSettings(system Target) (randomized Settings, err error) {
+	implied, err := s.implied(system.Entry)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.apply(implied); err != nil {
+		return nil, err
+	}
+
+	if randomized, err = s.randomize(system); err != nil {
+		return nil, err
+	}
+	if err := s.apply(randomized); err != nil {
+		return nil, err
+	}
+	if s.Profile == ProfileFailover { // its settings are constant
+		return nil, nil
+	}
+	return randomized, nil
+}
+
+// apply sets flags, which count as given from then on. It deletes the settings that no entry of the catalogue has.
+func (s *Spec) apply(settings Settings) error {
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if s.flags.Lookup(name) == nil {
+			delete(settings, name)
+			continue
+		}
+		if err := s.flags.Set(name, settings[name]); err != nil {
+			return fmt.Errorf("profile %s: --%s %s: %w", s.Profile, name, settings[name], err)
+		}
+		s.Given[name] = true
+	}
+	return nil
+}
+
+// describeSettings records the settings in the description of a run. All must have been decided.
+func (s *Spec) describeSettings(about *history.Test, randomized Settings) {
+	about.Started = time.Now()
+	about.Command = s.command()
+	about.Options = optionsOf(s.flags)
+	about.Drawn = slices.Sorted(maps.Keys(randomized))
+	about.Build = sunder.BuildInfo()
+
+	about.Lesson = s.Lesson
+	about.Hunt = s.Parts.Targets.ReproCommand(s.Bugs)
+	about.Unrelated = s.Parts.Targets.UnrelatedTo(s.Bugs, s.Parts.Checkers)
+}
+
+// describeTarget adds to a test what it requires of its servers, and what is known about their settings.
+func (s *Spec) describeTarget(test *harness.Test, system Target) {
 	if strings.Contains(s.Target, "@") {
 		test.RequiredVersion = system.Versions[0]
 	}
+	// A run that looks for a violation of the unmodified target must not avoid its known bugs.
+	test.FailOnKnownBugs = s.Expect.AllowsViolation() && len(s.Bugs) == 0 && !s.Given["known-bugs"]
+
 	if c, ok := test.Target.(target.SettingsReporter); ok {
 		test.About.Settings = c.Settings()
 	}
@@ -123,11 +166,6 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 	if r, ok := test.Target.(target.HazardReporter); ok {
 		test.About.Hazards = r.Hazards(test.Nodes)
 	}
-	// A run that looks for a violation of the unmodified target must not avoid its known bugs.
-	test.FailOnKnownBugs = s.Expect.AllowsViolation() && len(s.Bugs) == 0 && !s.Given["known-bugs"]
-	return &Plan{
-		Test: test, Placement: where, Profile: s.Profile, Randomized: random, Mode: mode, Source: system.Source,
-	}, nil
 }
 
 // resolveTarget looks up the target, and checks the expectation and the planted bugs against the catalogue.

@@ -33,6 +33,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -163,43 +164,19 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 	if err != nil {
 		return nil, Placement{}, err
 	}
-	if s.Ledger != "" {
-		l, err := ledger.Read(s.Ledger)
-		if err != nil {
-			return nil, Placement{}, fmt.Errorf("--ledger: %w", err)
-		}
-		s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Inside).Prefer(l.Preferred)
-		if s.Nemesis == "search" { // any other names its faults
-			for _, family := range l.Omitted {
-				delete(s.Parts.Nemeses, family) // Continue has made a copy
-			}
-		}
+	if err := s.followLedger(); err != nil {
+		return nil, Placement{}, err
 	}
-	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
-	about.Workload, about.Nemesis, about.Bug = s.Workload, s.storedNemesis(), strings.Join(s.Bugs, ",")
-	if s.Manual {
-		about.Nemesis = strings.TrimPrefix(about.Nemesis+"+"+ManualNemesis, "none+")
-	}
-	test := &harness.Test{
-		About: about, Target: target.Target, OtherVersions: target.Versions[1:], Workloads: chosen,
-		Nodes: s.Nodes, Clients: cmp.Or(s.Clients, sunder.FixedClientsPerNode*s.Nodes*len(chosen)),
-		Rate: s.Rate, Roam: s.Roam, Canaries: s.Canaries,
-		TimeLimit: s.TimeLimit, OpTimeout: s.OpTimeout, LaunchTimeout: s.LaunchTimeout, RecoverTimeout: s.RecoverTimeout,
-		Speed: s.Speed, Seed: s.Seed, Deeds: s.Parts.Nemeses.Deeds(), Restore: s.Restore,
-		FailFast: s.FailFast || s.FailFastOn != "", RecordFailpoints: s.Ledger != "",
-	}
-	if len(chosen) == 1 {
-		test.Workload, test.Workloads = chosen[0].Workload, nil
-	}
-	if len(s.Sites) > 0 {
-		test.Sites = node.Sites{Sizes: s.Sites, Apart: s.SitesApart}
-	}
+
+	test := s.newTest(target, chosen, about)
 	if err := s.setLoad(test); err != nil {
 		return nil, Placement{}, err
 	}
 	if err := s.setFaults(test, target); err != nil {
 		return nil, Placement{}, err
 	}
+
+	// The fleet comes last, because it must provide what the workloads and the faults need.
 	placement, err := s.place(test, target)
 	if err != nil {
 		return nil, Placement{}, err
@@ -209,10 +186,58 @@ func (s *Spec) build(target Target, about history.Test) (*harness.Test, Placemen
 		return nil, Placement{}, fmt.Errorf("fleet %s runs only members, but workload %s or the target needs other "+
 			"processes too", test.About.Fleet, s.Workload)
 	}
+
 	if _, err := test.PromisedWorkloads(); err != nil {
 		return nil, Placement{}, fmt.Errorf("--workload: %w", err)
 	}
 	return test, placement, test.Validate()
+}
+
+// followLedger makes the faults of a search's run prefer what its ledger lists as least tried.
+func (s *Spec) followLedger() error {
+	if s.Ledger == "" {
+		return nil
+	}
+	l, err := ledger.Read(s.Ledger)
+	if err != nil {
+		return fmt.Errorf("--ledger: %w", err)
+	}
+
+	s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Inside).Prefer(l.Preferred)
+	if s.Nemesis == "search" { // any other names its faults
+		for _, family := range l.Omitted {
+			delete(s.Parts.Nemeses, family) // Continue has made a copy
+		}
+	}
+	return nil
+}
+
+// newTest returns a test with the settings that need no further decision.
+func (s *Spec) newTest(target Target, chosen []workload.Named, about history.Test) *harness.Test {
+	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
+	about.Workload = s.Workload
+	about.Bug = strings.Join(s.Bugs, ",")
+	about.Nemesis = s.storedNemesis()
+	if s.Manual {
+		about.Nemesis = strings.TrimPrefix(about.Nemesis+"+"+ManualNemesis, "none+")
+	}
+
+	test := &harness.Test{
+		About: about, Target: target.Target, OtherVersions: target.Versions[1:], Workloads: chosen,
+		Nodes: s.Nodes, Clients: cmp.Or(s.Clients, sunder.FixedClientsPerNode*s.Nodes*len(chosen)),
+		Rate: s.Rate, Roam: s.Roam, Canaries: s.Canaries,
+		TimeLimit: s.TimeLimit, OpTimeout: s.OpTimeout, LaunchTimeout: s.LaunchTimeout, RecoverTimeout: s.RecoverTimeout,
+		Speed: s.Speed, Seed: s.Seed, Deeds: s.Parts.Nemeses.Deeds(), Restore: s.Restore,
+		FailFast: s.FailFast || s.FailFastOn != "", RecordFailpoints: s.Ledger != "",
+	}
+	if len(chosen) == 1 {
+		test.Workload = chosen[0].Workload
+		test.Workloads = nil
+	}
+	if len(s.Sites) > 0 {
+		test.Sites = node.Sites{Sizes: s.Sites, Apart: s.SitesApart}
+	}
+	return test
 }
 
 // setLoad sets the load pattern and the minimum rate.
