@@ -74,6 +74,7 @@ func (all Registry) Run(
 		results = []checking.Result{{Checker: historyResult, Verdict: checking.Unknown, Reason: checking.MalformedHistory,
 			Subject: checking.Thoroughness, Why: fmt.Sprintf("the history is malformed: %v", err)}}
 	}
+
 	views := h.ByWorkload()
 	for _, name := range names {
 		entry, model, err := all.Find(name)
@@ -81,19 +82,15 @@ func (all Registry) Run(
 			return nil, err
 		}
 		for _, part := range partsFor(name, h, views) {
-			r := o.Judge(ctx, name, entry.New(o, model), part)
-			test, _ := part.Test()
-			facts := entry.FactsFor(model, cmp.Or(o.ConsistencyModel, serial.Model(test.ConsistencyModel)))
-			r.Subject = facts.Subject
-			r.FindsLostWrites = facts.FindsLostWrites
-			r.Internal = facts.Internal
-			r.Needs = facts.Needs
+			r := withFacts(o.Judge(ctx, name, entry.New(o, model), part), entry, model, part, o)
 			if part != h {
 				r.Workload = part.Notes().Test.Workload
 			}
 			results = append(results, r)
 		}
 	}
+
+	// These come last, because two of them depend on the results above.
 	if r, ok := unconfirmed(h.Notes().Findings, results); ok && !h.IsView() {
 		results = append(results, r)
 	}
@@ -104,6 +101,19 @@ func (all Registry) Run(
 		results = append(results, judgePlantedBug(t, results))
 	}
 	return results, nil
+}
+
+// withFacts adds to a result what its checker declares, so that a report needs no registry.
+func withFacts(
+	r checking.Result, entry checking.Entry, model string, h *history.History, o checking.Options,
+) checking.Result {
+	test, _ := h.Test()
+	facts := entry.FactsFor(model, cmp.Or(o.ConsistencyModel, serial.Model(test.ConsistencyModel)))
+	r.Subject = facts.Subject
+	r.FindsLostWrites = facts.FindsLostWrites
+	r.Internal = facts.Internal
+	r.Needs = facts.Needs
+	return r
 }
 
 // partsFor returns the histories that a checker gets: the view of each workload that lists it, or else the whole.

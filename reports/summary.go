@@ -193,31 +193,37 @@ func describe(t history.Test) Summary {
 func (r Run) Summarize() Summary {
 	t, _ := r.History.Test()
 	s := describe(t)
-	s.Duration, s.Verdict = r.History.End(), checking.Worst(r.Results)
-	s.Why, s.Found = r.Sentence(), r.firstFinding()
+	s.Duration = r.History.End()
+	r.addVerdict(&s)
+	r.addFindings(&s)
+	r.addScope(&s)
+	r.addCalls(&s)
+	r.addFaults(&s, t)
+	s.Why = r.explain(s) // last, because it mentions much of the above
+	return s
+}
+
+// addVerdict adds the verdict, and the circumstances that qualify it.
+func (r Run) addVerdict(s *Summary) {
+	s.Verdict = checking.Worst(r.Results)
 	if s.Verdict == checking.Unknown {
 		s.Reason = cmp.Or(r.cause().Reason, checking.TestedTooLittle) // without a cause, no check applied
 		s.Remedy = s.Reason.Remedy()
 	}
+
 	s.CutShort = r.cutShort()
+	s.Shortened = r.History.Notes().Shortened()
+	s.Starved = liveness.Starved(r.History)
 	s.Exits = liveness.Exits(r.History, r.Results)
+	s.Missed = checkers.Missed(r.Results) && s.Shortened == "" // the rest of the load might have found it
+}
+
+// addFindings adds the violations, both those that count and the tolerated ones.
+func (r Run) addFindings(s *Summary) {
+	s.Found = r.firstFinding()
 	s.Unrelated = s.Verdict == checking.Invalid && s.Found == nil
 	s.Story = story.Of(r.History, r.Results)
-	if s.Story != nil {
-		s.Why = s.Story.Headline
-	}
-	if suspects := story.Suspects(r.History, r.Results); suspects != "" {
-		s.Why = suspects + " " + s.Why
-	}
-	s.Shortened = r.History.Notes().Shortened()
-	if s.Shortened != "" && s.Verdict != checking.Invalid {
-		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + s.Shortened + "."
-	}
-	// A busy machine does not excuse a violation.
-	starved := liveness.Starved(r.History)
-	if starved != "" && s.Verdict != checking.Invalid && !strings.Contains(s.Why, starved) {
-		s.Why = strings.TrimSuffix(s.Why, ".") + ". But " + starved + "."
-	}
+
 	for _, result := range r.Results {
 		if result.Verdict == checking.Invalid && !slices.Contains(s.Violated, result.Checker) {
 			s.Violated = append(s.Violated, result.Checker)
@@ -233,22 +239,34 @@ func (r Run) Summarize() Summary {
 			}
 		}
 	}
+
 	s.Counts, s.Episodes = r.counts()
-	s.Had = r.conditions()
-	s.Blind = r.blindSpots(s.Had.Instruments)
 	s.Formerly = FormerSignatures(r.Results)
 	s.Unproved = r.unproved()
+	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)
+}
+
+// addScope adds what the run covered and what its checkers looked at, and thus which findings it can rule out.
+func (r Run) addScope(s *Summary) {
+	s.Had = r.conditions()
+	s.Blind = r.blindSpots(s.Had.Instruments)
 	s.Complete, s.Partial = r.completeness()
 	s.Subjects = r.subjects()
-	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)
-	if matched := r.matchedBugs(); len(matched) > 0 {
-		s.Why = strings.TrimSuffix(s.Why, ".") + ". Known bugs: " + strings.Join(matched, "; ") + "."
+	s.Coverage = CoverageOf(r.History)
+	s.APICoverage = APICoverageOf(r.History)
+
+	for _, result := range r.Results {
+		s.Check += result.Took
+		if result.Unchecked {
+			s.Unchecked = append(slices.Clip(s.Unchecked), result.Name()+": "+result.Why)
+		}
 	}
-	if r.Trouble != "" {
-		s.Why = "The run ended early: " + r.Trouble
-	}
-	var took []time.Duration
+}
+
+// addCalls adds the numbers of calls, their latency and their rate.
+func (r Run) addCalls(s *Summary) {
 	notes := r.History.Notes()
+	var took []time.Duration
 	canaryReads := 0 // not counted in the rate
 	for op := range r.History.Calls() {
 		switch op.Kind() {
@@ -266,6 +284,7 @@ func (r Run) Summarize() Summary {
 			s.Info++
 		}
 	}
+
 	if len(took) > 0 {
 		slices.Sort(took)
 		s.P99 = took[len(took)*99/100]
@@ -273,22 +292,47 @@ func (r Run) Summarize() Summary {
 	if span, ok := notes.Phase(history.PhaseLoad); ok && span.To > span.From {
 		s.Rate = float64(s.OK-canaryReads) / (span.To - span.From).Seconds()
 	}
-	s.Faults, s.Coverage, s.APICoverage = len(notes.Faults), CoverageOf(r.History), APICoverageOf(r.History)
-	s.Starved = liveness.Starved(r.History)
-	s.Missed = checkers.Missed(r.Results) && s.Shortened == "" // the rest of the load might have found it
-	s.Failures, _ = countFaults(notes.Faults, false)
-	s.Maintenance, _ = countFaults(notes.Faults, true)
+}
+
+// addFaults adds the numbers of faults, and the outages that they caused.
+func (r Run) addFaults(s *Summary, t history.Test) {
+	faults := r.History.Notes().Faults
+	s.Faults = len(faults)
+	s.Failures, _ = countFaults(faults, false)
+	s.Maintenance, _ = countFaults(faults, true)
+
 	s.Availability = r.availability()
-	s.Failovers = liveness.Failovers(r.History)
-	s.FailoverSamples, s.TimingCaveat = liveness.FailoverSamples(r.History), liveness.TimingCaveat(t)
 	s.NewLeader = s.Availability.NewLeader.Median
-	for _, result := range r.Results {
-		s.Check += result.Took
-		if result.Unchecked {
-			s.Unchecked = append(slices.Clip(s.Unchecked), result.Name()+": "+result.Why)
-		}
+	s.Failovers = liveness.Failovers(r.History)
+	s.FailoverSamples = liveness.FailoverSamples(r.History)
+	s.TimingCaveat = liveness.TimingCaveat(t)
+}
+
+// explain returns the sentences that give the reason for the verdict of a summary.
+func (r Run) explain(s Summary) string {
+	if r.Trouble != "" {
+		return "The run ended early: " + r.Trouble
 	}
-	return s
+	why := r.Sentence()
+	if s.Story != nil {
+		why = s.Story.Headline
+	}
+	if suspects := story.Suspects(r.History, r.Results); suspects != "" {
+		why = suspects + " " + why
+	}
+
+	add := func(sentence string) { why = strings.TrimSuffix(why, ".") + ". " + sentence + "." }
+	violated := s.Verdict == checking.Invalid // neither a short load nor a busy machine excuses that
+	if s.Shortened != "" && !violated {
+		add("But " + s.Shortened)
+	}
+	if s.Starved != "" && !violated && !strings.Contains(why, s.Starved) {
+		add("But " + s.Starved)
+	}
+	if matched := r.matchedBugs(); len(matched) > 0 {
+		add("Known bugs: " + strings.Join(matched, "; "))
+	}
+	return why
 }
 
 // availability returns what the checker recovery has measured. It is zero if that is missing or malformed.

@@ -63,7 +63,7 @@ func (c logs) Check(_ context.Context, h *history.History) checking.Result {
 		return checking.Result{Reason: checking.NotServing, Ops: []int{first.Index},
 			Why: fmt.Sprintf("%s logged a %s during launch, and the "+
 				"cluster never served: %s; check the node's arguments "+
-				"and configuration", prose.Quote(first.Node), prose.Quote(first.What.What),
+				"and configuration", prose.Quote(first.Node), prose.Quote(first.Kind()),
 				prose.LogLine(first.What.Line))}
 	}
 	return checking.Combine(pass("no other panics or corruption alarms in the logs"), crashViolations(h, bad, excuses)...)
@@ -74,7 +74,7 @@ func (c logs) Check(_ context.Context, h *history.History) checking.Result {
 func mayBeRefusal(h *history.History, c crash.Crash) bool {
 	exits := h.Notes().Exits
 	i := slices.IndexFunc(exits, func(e history.Said[history.Exit]) bool { return e.Node == c.Node && e.Index > c.Index })
-	return c.What.What == history.AlarmException && i >= 0 && excuseExit(h, exits[i]) != ""
+	return c.Kind() == history.AlarmException && i >= 0 && excuseExit(h, exits[i]) != ""
 }
 
 // crashViolations returns a violation for each distinct crash.
@@ -104,13 +104,13 @@ const panicPrefix = "log/" + checking.Panic + "/"
 // crashFinding describes a crash. It has the variant that the target gave it, unless the history lacks the precondition
 // of that known bug. Any other crash is named by its place.
 func crashFinding(h *history.History, c crash.Crash, excuses *excuse.Ledger) checking.Finding {
-	why := fmt.Sprintf("%s logged a %s at %s", prose.Quote(c.Node), prose.Quote(c.What.What), prose.Seconds(c.At))
+	why := fmt.Sprintf("%s logged a %s at %s", prose.Quote(c.Node), prose.Quote(c.Kind()), prose.Seconds(c.At))
 	if frames := c.Stack.Frames; len(frames) > 0 {
 		why += " in " + prose.Printable(frames[0])
 	}
 	why += ": " + prose.LogLine(c.What.Line)
 	f := checking.NewFinding(checking.Anomaly{Name: checking.Panic, Why: why}, "",
-		checkutil.Observation(c.Index, c.Node, c.At, "logged a "+prose.Quote(c.What.What)).AsCulprit())
+		checkutil.Observation(c.Index, c.Node, c.At, "logged a "+prose.Quote(c.Kind())).AsCulprit())
 
 	f.Variant = c.Named()
 	t, _ := h.Test()

@@ -123,69 +123,97 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	if renderers == nil {
 		renderers = Default()
 	}
-	s := r.Summarize()
+
+	p := newPage(r)
+	p.addHeadline(r)
+	p.show(r, renderers, p.faults) // before the pictures, which use what the attachments have measured
+	p.addPictures(r)
+	p.addReview(r)
+	p.addTables()
+	return page.Execute(w, *p)
+}
+
+func newPage(r reports.Run) *Page {
 	notes := r.History.Notes()
-	faults := notes.Faults
-	p := Page{
+	p := &Page{
 		Verdict: checking.Worst(r.Results), Results: r.Results, Trouble: r.Trouble,
-		Summary: s, Duration: r.History.End(), Files: files(r.Dir), Shown: make(map[string]bool),
-		leaders: leadersOf(r.History), faults: faults, Brief: r.Brief(), KnownBugs: r.KnownBugs(),
-		Answers: r.Overview(),
+		Summary: r.Summarize(), Duration: r.History.End(), Files: files(r.Dir), Shown: make(map[string]bool),
+		leaders: leadersOf(r.History), faults: notes.Faults, aliases: aliasesOf(notes),
+		Brief: r.Brief(), KnownBugs: r.KnownBugs(), Answers: r.Overview(), Script: script, ScriptHash: scriptHash,
 	}
 	if err := notes.Err(); err != nil {
 		p.NotesError = err.Error()
 	}
 	p.Test, p.Known = r.History.Test()
-	p.aliases = aliasesOf(notes)
+	return p
+}
+
+// addHeadline adds the title, the reason for the verdict, and the story of a violation.
+func (p *Page) addHeadline(r reports.Run) {
+	s := p.Summary
 	p.Title = "history"
 	if p.Known {
 		p.Title = fmt.Sprintf("%s · %s · %s · seed %d",
 			p.Test.Target, p.Test.Workload, history.NemesisTitle(p.Test.Nemesis), p.Test.Seed)
+	}
+	p.Asked = strings.TrimSpace(strings.Replace(" "+s.Variant, " bug="+s.Bug, "", 1))
+
+	p.Sentence = s.Why
+	if r.Trouble != "" { // the page shows the error separately
+		p.Sentence = r.Sentence()
 	}
 	if s.Story != nil {
 		for _, f := range s.Story.Facts {
 			p.Story = append(p.Story, told{f.Text, view.Window(max(0, f.At-aroundFact), f.At+aroundFact), f.Index})
 		}
 	}
-	p.Asked = strings.TrimSpace(strings.Replace(" "+s.Variant, " bug="+s.Bug, "", 1))
-	p.Sentence = s.Why
-	if r.Trouble != "" { // the page shows the error separately
-		p.Sentence = r.Sentence()
-	}
-	p.show(r, renderers, faults)
-	p.Hang = p.hangOf(notes.Hangs)
-	p.Scene, p.Steps = p.drawScene(r.History, s.Story), p.steps(r.History, r.Dir)
+}
+
+// addPictures adds the stacks of a hang, the scene of a violation, and the overview of the whole run.
+func (p *Page) addPictures(r reports.Run) {
+	violation := p.Summary.Story
+	p.Hang = p.hangOf(r.History.Notes().Hangs)
+	p.Scene = p.drawScene(r.History, violation)
+	p.Steps = p.steps(r.History, r.Dir)
+
 	seen := history.Never
-	if s.Story != nil {
-		if i := slices.IndexFunc(s.Story.Facts, func(f story.Fact) bool { return f.Culprit }); i >= 0 {
-			seen = s.Story.Facts[i].At
+	if violation != nil {
+		if i := slices.IndexFunc(violation.Facts, func(f story.Fact) bool { return f.Culprit }); i >= 0 {
+			seen = violation.Facts[i].At
 		}
 	}
-	p.Overview, p.Buckets = overview(r.History, faults, p.leaders, seen, p.totals...)
-	if p.Known {
-		p.Review = review(r.History, p.Test, p.served, r.Results)
-		if p.Longest != nil {
-			p.Review = append(p.Review, *p.Longest)
-		}
-		p.Series = reports.SeriesOf(r.Dir, s)
+	p.Overview, p.Buckets = overview(r.History, p.faults, p.leaders, seen, p.totals...)
+}
+
+// addReview adds what a run covered, and how it compares with earlier ones. An imported history has neither.
+func (p *Page) addReview(r reports.Run) {
+	if !p.Known {
+		return
 	}
-	p.Script, p.ScriptHash = script, scriptHash
-	p.AllFaults = len(faults)
-	for _, f := range faults {
+	p.Review = review(r.History, p.Test, p.served, r.Results)
+	if p.Longest != nil {
+		p.Review = append(p.Review, *p.Longest)
+	}
+	p.Series = reports.SeriesOf(r.Dir, p.Summary)
+}
+
+// addTables adds the faults, and the facts of the build and the options.
+func (p *Page) addTables() {
+	p.AllFaults = len(p.faults)
+	for _, f := range p.faults {
 		if !f.Confirmed {
 			p.Unconfirmed++
 		}
-		if len(p.Faults) == maxFaults {
-			continue // the picture and the history still have them all
+		if len(p.Faults) < maxFaults { // the picture and the history still have them all
+			p.Faults = append(p.Faults, fault{f, view.Clip(detail(f), 300), view.Clip(inWords(f.Evidence), 300)})
 		}
-		p.Faults = append(p.Faults, fault{f, view.Clip(detail(f), 300), view.Clip(inWords(f.Evidence), 300)})
 	}
+
 	for _, m := range []map[string]string{p.Test.Build, p.Test.Options} {
 		for _, name := range slices.Sorted(maps.Keys(m)) {
 			p.Facts = append(p.Facts, fact{name, m[name]})
 		}
 	}
-	return page.Execute(w, p)
 }
 
 // detail describes the nodes that a fault hit, and its impact.

@@ -22,6 +22,9 @@ type Crash struct {
 	Stack history.Backtrace
 }
 
+// Kind returns what the target calls the error, such as "panic" or "data race".
+func (c Crash) Kind() string { return c.What.What }
+
 // exitDelay is how long after a crash its exit may be recorded, which happens once the node's last lines are read.
 const exitDelay = 3 * time.Second
 
@@ -32,7 +35,7 @@ func All(notes *history.Notes) (all []Crash) {
 		stack := notes.Backtraces[a.Index]
 		i, ok := last[a.Node]
 		switch {
-		case ok && all[i].What.What == dataRace && isRaceSummary(a.What):
+		case ok && all[i].Kind() == dataRace && isRaceSummary(a.What):
 			all[i].Said = a // it says more
 		case ok && all[i].echoedBy(a, stack) && sameProcess(notes, all[i].Said, a.Index, a.At):
 			all[i].Echoes = append(all[i].Echoes, a)
@@ -117,7 +120,7 @@ func (c Crash) Says(pattern *regexp.Regexp) bool {
 }
 
 // ends reports whether the report proves that the process has ended.
-func (c Crash) ends() bool { return c.What.What == history.AlarmException || c.Says(final) }
+func (c Crash) ends() bool { return c.Kind() == history.AlarmException || c.Says(final) }
 
 // Pending reports whether the stack of a crash may be still to come, in a history that has reached some time.
 func (c Crash) Pending(notes *history.Notes, now time.Duration) bool {
@@ -151,13 +154,13 @@ func Cause(notes *history.Notes, all []Crash, e history.Said[history.Exit]) (Cra
 var fatalLevel = regexp.MustCompile(`"@?level": ?"fatal"`)
 
 func (c Crash) endsLog(log []string) bool {
-	if len(log) == 0 || strings.HasPrefix(c.What.What, dataRace) {
+	if len(log) == 0 || strings.HasPrefix(c.Kind(), dataRace) {
 		return false
 	}
 	last := log[len(log)-1]
 	if strings.HasPrefix(c.What.Line, rustPanic) {
 		return last == c.What.Line || last == c.Stack.Detail || backtrace.MatchString(last)
 	}
-	fatal := strings.HasPrefix(c.What.What, "fatal") || c.Says(fatalLevel)
+	fatal := strings.HasPrefix(c.Kind(), "fatal") || c.Says(fatalLevel)
 	return fatal || foreign.LogMessage(last) == foreign.LogMessage(c.What.Line)
 }

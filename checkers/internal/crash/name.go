@@ -39,13 +39,13 @@ func (c Crash) Named() string {
 }
 
 func (c Crash) label() string {
-	_, label, _ := strings.Cut(c.What.What, "(")
+	_, label, _ := strings.Cut(c.Kind(), "(")
 	return prose.Slug(label)
 }
 
 // FormerVariants returns the variants that earlier releases gave the crash: one for each of its lines.
 func (c Crash) FormerVariants() (variants []string) {
-	if isRaceSummary(c.What) || c.What.What == history.AlarmException {
+	if isRaceSummary(c.What) || c.Kind() == history.AlarmException {
 		return nil
 	}
 	for _, a := range c.Alarms() {
@@ -87,7 +87,7 @@ var accidents = []struct {
 
 // stops reports whether the crash is a panic, an exception or a fatal error, and not a race or corruption.
 func (c Crash) stops() bool {
-	return strings.HasPrefix(c.What.What, "panic") || strings.HasPrefix(c.What.What, "fatal")
+	return strings.HasPrefix(c.Kind(), "panic") || strings.HasPrefix(c.Kind(), "fatal")
 }
 
 // Deliberate reports whether the program has given up: by an explicit panic, an exception or a logged fatal error.
@@ -111,7 +111,7 @@ const kindWords = 3
 
 // kind says in a few words how the program crashed.
 func (c Crash) kind() string {
-	if c.What.What == history.AlarmException {
+	if c.Kind() == history.AlarmException {
 		exception, _, _ := strings.Cut(cmp.Or(c.Stack.Detail, c.What.Line), ":")
 		return prose.Slug(exception[strings.LastIndex(exception, ".")+1:])
 	}

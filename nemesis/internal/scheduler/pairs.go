@@ -201,7 +201,10 @@ func (o *overlaps) mustCrash(r *rand.Rand, first, second operation) bool {
 		return second.name == crashName
 	case len(o.functions[Base(first.name)]) == 0:
 		return r.IntN(2) == 0
-	default:
-		return o.onlyInLibrary(first) || k.traced && k.inLibrary > 0 && r.IntN(4) == 0
+	case o.onlyInLibrary(first):
+		return true
+	default: // only a crash lets the library's failpoints have their turn
+		passesLibrary := k.traced && k.inLibrary > 0
+		return passesLibrary && r.IntN(4) == 0
 	}
 }
