@@ -25,6 +25,9 @@ const (
 	probeMisses = 2
 	// probeSlack is how long, beyond the timeout of an earlier call, a question waits for a client.
 	probeSlack = time.Second
+	// probeQueue is how long a new question may wait for a client that is already asking its member. If all clients
+	// dialed and logged in at once, the probe would overload the members that it tests.
+	probeQueue = probeSlack / 2
 	// maxProbeError limits the text of an error in a probe's note.
 	maxProbeError = 300
 )
@@ -166,8 +169,13 @@ func (pr *probe) take(w *worker) (next *question) {
 	pr.mu.Lock()
 	defer pr.mu.Unlock()
 	now := time.Now()
+	attended := pr.attended(w.group)
 	for _, q := range pr.open {
 		if q.group != w.group || q.taken || q.due.After(now) || !w.mayCall(q.node, pr.members) {
+			continue
+		}
+		queued := q.calls == 0 && now.Sub(q.due) < probeQueue && slices.Contains(attended, q.node)
+		if queued && q.node != w.node {
 			continue
 		}
 		sparesDialing := next != nil && q.due.Equal(next.due) && q.node == w.node
@@ -179,6 +187,16 @@ func (pr *probe) take(w *worker) (next *question) {
 		next.taken = true
 	}
 	return next
+}
+
+// attended returns the members that the clients of a group are asking now.
+func (pr *probe) attended(g *clientGroup) (nodes []string) {
+	for _, q := range pr.open {
+		if q.group == g && q.taken && q.node != "" {
+			nodes = append(nodes, q.node)
+		}
+	}
+	return nodes
 }
 
 // miss returns a question for which a client had no call.

@@ -31,6 +31,25 @@ func TestQuestionsThatNoClientTakes(t *testing.T) {
 	})
 }
 
+func TestANewQuestionWaitsForTheClientAtItsMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		group, pool := &clientGroup{}, &Pool{}
+		pool.Roam = true
+		clientAt := func(node string) *worker { return &worker{pool: pool, group: group, node: node} }
+		pr := &probe{}
+		for _, f := range []string{"put", "get", "cas"} {
+			pr.open = append(pr.open, &question{group: group, f: f, node: "n1", due: time.Now()})
+		}
+
+		require.NotNil(t, pr.take(clientAt("n2")), "someone must dial")
+		require.Nil(t, pr.take(clientAt("n3")))
+		require.NotNil(t, pr.take(clientAt("n1")), "it needs no new connection")
+
+		time.Sleep(probeQueue)
+		require.NotNil(t, pr.take(clientAt("n3")), "the calls at n1 may hang")
+	})
+}
+
 type recoversWithin time.Duration
 
 func (recoversWithin) Error() string                   { return "not yet" }
