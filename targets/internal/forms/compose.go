@@ -369,13 +369,3 @@ func (m *member) mountConfig(p project, section, dir string, entry *yamlfile.Nod
 		}
 	}
 }
-
-// composeReference matches what follows a dollar sign: a name, or a brace, a name and an operator or the closing brace.
-var composeReference = regexp.MustCompile(`^(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(\}|:?[-+?]))`)
-
-var (
-	// dotEnvLine has the groups name, separator, and a value in double quotes, in single quotes or bare.
-	dotEnvLine = regexp.MustCompile(`^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*(?:([=:])[ \t]*` +
-		`(?:"((?s:\\.|[^"\\])*)"|'((?s:\\.|[^'\\])*)'|([^"'\s].*?)?))??[ \t]*(?:[ \t]#.*)?(?:\n|$)`)
-	dotEnvEscapes = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\\`, `\`, `\"`, `"`, `\$`, `$$`)
-)

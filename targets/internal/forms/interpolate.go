@@ -3,10 +3,21 @@ package forms
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 )
 
 // This file expands variables as Compose does, and reads the files that set them.
+
+// composeReference matches what follows a dollar sign: a name, or a brace, a name and an operator or the closing brace.
+var composeReference = regexp.MustCompile(`^(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(\}|:?[-+?]))`)
+
+var (
+	// dotEnvLine has the groups name, separator, and a value in double quotes, in single quotes or bare.
+	dotEnvLine = regexp.MustCompile(`^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*(?:([=:])[ \t]*` +
+		`(?:"((?s:\\.|[^"\\])*)"|'((?s:\\.|[^'\\])*)'|([^"'\s].*?)?))??[ \t]*(?:[ \t]#.*)?(?:\n|$)`)
+	dotEnvEscapes = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\\`, `\`, `\"`, `"`, `\$`, `$$`)
+)
 
 // interpolate replaces $NAME, ${NAME}, their forms with defaults, and $$. The shell that runs Compose may set a
 // variable that the files lack, so one without a default is unknown.
