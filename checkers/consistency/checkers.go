@@ -25,6 +25,7 @@ func Checkers() map[string]checking.Entry {
 					checking.LostUpdate, checking.DirtyRead, checking.RejectedWrite, checking.PhantomValue,
 					checking.NotLinearizable,
 				},
+				Variants: []string{"after-late-answers"}, // given by a known bug; see precondition.LateAnswers
 			},
 		},
 		"sequential": {
