@@ -7,8 +7,8 @@
 //   - [Registry.Run] checks a finished history, with the checkers that [ForHistory] chooses.
 //   - [Registry.Watch] checks a growing one.
 //
-// To add a checker, implement [checking.Checker], and put a [checking.Entry] into the registry. Nearly all other names
-// here are deprecated aliases of names in the packages below.
+// To add a checker, implement [checking.Checker], and put a [checking.Entry] into the registry. A run uses it if its
+// workload or target names it. Nearly all other names here are deprecated aliases of names in the packages below.
 //
 // # Packages
 //

@@ -2,7 +2,8 @@ package checking
 
 import "github.com/sunder-dev/sunder/checkers/serial"
 
-// Facts are what reports, scores and expectations need to know about a checker. All are optional.
+// Facts are what reports, scores and expectations need to know about a checker. All are optional, but a built-in
+// checker lists its Anomalies, unless its Subject is Thoroughness.
 type Facts struct {
 	// Subject is the question that a result answers.
 	Subject Subject

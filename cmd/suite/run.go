@@ -10,7 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Runner runs the test cases of a suite, each in its own process.
+// Runner runs the test cases of a suite, each in its own process. It is for Go programs: sunder suite itself uses
+// [record.Runner].
 type Runner struct {
 	// Program is the path of the sunder binary, and Out the directory for the runs.
 	Program, Out string
