@@ -211,7 +211,7 @@ func Directors() map[string]string {
 		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
 		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
 		watchSpec:    "the default, also called random-faults: swarm, and scenarios timed to elections and writes",
-		searchSpec:   "like watch, but half of the runs hold a server in one operation while they cause another",
+		searchSpec:   "like watch, but many runs hold a server in one operation while they cause another",
 	}
 }
 

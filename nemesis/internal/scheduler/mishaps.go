@@ -63,10 +63,10 @@ func interrupt(r *rand.Rand, role string) []step {
 	return []step{launch(by, role), sleep(r, 0.5, 3), surface(), heal(by, role)}
 }
 
-// interruptedSnapshot makes a follower need a snapshot. In half of the plays, its transfer fails halfway (Raft §7).
+// interruptedSnapshot makes a follower need a snapshot. In most plays, its first transfer fails halfway (Raft §7).
 func interruptedSnapshot(r *rand.Rand) []step {
 	steps := trim(follower)(r)
-	if r.IntN(2) == 0 {
+	if r.IntN(4) == 0 {
 		return append(steps, heal(cutAway, follower), surface())
 	}
 	return slices.Concat(steps, maybe(r, begin(slowIn, follower)),

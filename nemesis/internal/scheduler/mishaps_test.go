@@ -45,9 +45,10 @@ func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
 	require.GreaterOrEqual(t, len(probes), 4)
 }
 
-func TestARunOfASearchHasThreeStages(t *testing.T) {
+func TestSomeRunsOfASearchKeepTheirLeaderAfterTheOpening(t *testing.T) {
 	const faultTime = time.Minute
-	for seed := range uint64(10) {
+	runs := map[stage]int{}
+	for seed := range uint64(20) {
 		s, v := Search(builtIn()).(*search), searchView(5)
 		v.MajorityServes = true
 		v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}, "n4": {}, "n5": {}}
@@ -59,11 +60,17 @@ func TestARunOfASearchHasThreeStages(t *testing.T) {
 			v.Standing = afterHealing(v, m.Heal).Standing
 			if m.Start != nil {
 				faults[s.stage]++
-				require.False(t, s.stage == ending && threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
+				if s.stage == keepingLeader {
+					require.False(t, threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
+				}
 				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
 			}
 			v.Elapsed += m.Wait
 		}
-		require.Len(t, faults, 3, "seed %d", seed)
+		require.Len(t, faults, 2, "seed %d", seed)
+		require.Positive(t, faults[opening], "seed %d", seed)
+		runs[s.stage]++
 	}
+	require.Positive(t, runs[keepingLeader])
+	require.Greater(t, runs[exploring], runs[keepingLeader])
 }

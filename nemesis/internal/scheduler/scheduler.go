@@ -52,7 +52,7 @@ func Watch(c Catalogue) fault.Director {
 	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
 }
 
-// Search returns a scheduler for one run. In half of the runs, it makes pairs of operations overlap, one after the
+// Search returns a scheduler for one run. In many runs, it makes pairs of operations overlap, one after the
 // other. In the others, and in a cluster without failpoints, it is like [Watch].
 func Search(c Catalogue) fault.Director { return &search{Catalogue: c} }
 

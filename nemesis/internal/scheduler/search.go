@@ -9,9 +9,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// search divides a run into three stages. It opens with the scenarios that put two leaders in office, and ends with a
-// stretch that keeps its leader, so that the final checks find what that leader has left undone. In between, it plays
-// either overlaps or the other scenarios. An overlap takes seconds, so a run that alternated would finish few.
+// search opens a run with the scenarios that put two leaders in office. It gives the rest to one of three things:
+// mishaps under one leader, overlaps, or the other scenarios. Each of those takes seconds, so a run that alternated
+// would finish few.
 type search struct {
 	Catalogue
 	stage  stage
@@ -27,48 +27,51 @@ type stage int
 
 const (
 	opening stage = iota
-	middle
-	ending
+	keepingLeader // until the end, so that the final checks also find what that leader has left undone
+	exploring
 )
 
-// The opening and the ending take these shares of a run.
-const openingShare, endingShare = 0.1, 0.22
+const (
+	// openingShare is the share of a run that its opening takes.
+	openingShare = 0.1
+	// keptLeaderOneIn is how many runs there are for each that keeps its leader.
+	keptLeaderOneIn = 3
+)
 
 func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	if s.chosen == nil {
 		s.chosen = &adaptive{Catalogue: s.Catalogue}
-		s.enter(opening, r, v)
+		s.open(r, v)
 	}
 	if s.stuck(v) {
 		return fault.Move{Wait: time.Second, Until: []fault.Trigger{acknowledged}}
 	}
 
 	past := v.Elapsed.Seconds() / (v.Elapsed + v.Left).Seconds()
-	switch {
-	case !s.chosen.inner.betweenPlays():
-	case s.stage == opening && past >= openingShare:
-		s.enter(middle, r, v)
-	case s.stage == middle && past >= 1-endingShare:
-		s.enter(ending, r, v)
+	if s.stage == opening && past >= openingShare && s.chosen.inner.betweenPlays() {
+		s.endOpening(r, v)
 	}
 	return s.chosen.Next(r, v)
 }
 
-// enter begins a stage. Only a cluster that can be probed and can lose a member has all three.
-func (s *search) enter(next stage, r *rand.Rand, v fault.View) {
-	staged := v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt
-	switch {
-	case next == opening && staged:
+// open begins the run. Only a cluster that can be probed and can lose a member has an opening, or keeps its leader.
+func (s *search) open(r *rand.Rand, v fault.View) {
+	if v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt {
 		s.chosen.inner = only(s.Catalogue, r, v, rivalCandidates(s.Catalogue, v))
-	case next == opening:
-		s.enter(middle, r, v)
 		return
-	case next == middle:
-		s.chosen.inner = s.choose(r, v)
-	case staged:
-		s.chosen.inner = only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
 	}
-	s.stage = next
+	s.stage = exploring
+	s.chosen.inner = s.choose(r, v)
+}
+
+func (s *search) endOpening(r *rand.Rand, v fault.View) {
+	if r.IntN(keptLeaderOneIn) == 0 {
+		s.stage = keepingLeader
+		s.chosen.inner = only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
+		return
+	}
+	s.stage = exploring
+	s.chosen.inner = s.choose(r, v)
 }
 
 // only returns a scheduler that plays nothing but some scenarios.
