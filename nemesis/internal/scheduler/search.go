@@ -26,8 +26,8 @@ type search struct {
 type stage int
 
 const (
-	opening stage = iota
-	keepingLeader // until the end, so that the final checks also find what that leader has left undone
+	opening       stage = iota
+	keepingLeader       // until the end, so that the final checks also find what that leader has left undone
 	exploring
 )
 
