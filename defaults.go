@@ -79,7 +79,7 @@ func (r Runner) withDefaults(ctx context.Context, t harness.Test) (harness.Test,
 	return t, nil
 }
 
-// setSizeAndLoad sets the numbers of nodes and clients, the load, and the timeouts. The target's own defaults come first.
+// setSizeAndLoad sets the numbers of nodes and clients, the load, and the timeouts. The target's defaults come first.
 func setSizeAndLoad(t *harness.Test) error {
 	if p, ok := t.Target.(target.DefaultsProvider); ok {
 		own := p.Defaults()

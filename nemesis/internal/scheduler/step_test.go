@@ -30,7 +30,9 @@ func perform(t *testing.T, s scenario, seed uint64, v fault.View, elects bool) (
 }
 
 // performProbing is like perform, and also returns the members of each probe.
-func performProbing(t *testing.T, s scenario, seed uint64, v fault.View, elects bool) (begun []fault.Fault, probes [][]string) {
+func performProbing(
+	t *testing.T, s scenario, seed uint64, v fault.View, elects bool,
+) (begun []fault.Fault, probes [][]string) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	for p := newPlay(builtIn(), r, s); ; {
 		m, over := p.next(r, v)
