@@ -194,9 +194,13 @@ func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended fu
 	if err != nil {
 		return err
 	}
-	s.Out, s.Seed, s.Ended = out, c.Seed, func(r search.Run) { ended(r.Ended) }
+
+	s.Out = out
+	s.Seed = c.Seed
+	s.Ended = func(r search.Run) { ended(r.Ended) }
 	s.FailFast = c.Bug == "" // a server's own bug must end neither a search for a planted one, nor any of its runs
 	s.NoShrink = true
+
 	result, err := s.Run(ctx)
 	for _, o := range result.Outcomes {
 		if o.Part { // an error of the search itself
