@@ -118,7 +118,7 @@ func (f *sourceFile) enableGofail() {
 		}
 		canFail := code != nil
 		text := f.addPoint(at, failpoint.Point{Name: name, CanFail: canFail})
-		if canFail {
+		if canFail { // the checkers know this message, and excuse a server that stops with it
 			text = fmt.Sprintf("if %s { const %s = %q\n%s }", text, name, "injected by sunder at "+name, code)
 		}
 		f.splices = append(f.splices, splice{start, end, text})

@@ -67,8 +67,9 @@ var (
 )
 
 var (
-	// ioError and fullError match the names and the usual messages of the two errors that a faulty disk returns.
-	ioError   = regexp.MustCompile(`(?i)input/output error|i/o error|\bEIO\b`)
+	// ioError and fullError match the names and the usual messages of the two errors that a faulty disk returns. A
+	// failpoint returns its own message in place of the first.
+	ioError   = regexp.MustCompile(`(?i)input/output error|i/o error|\bEIO\b|injected by sunder at `)
 	fullError = regexp.MustCompile(`(?i)no space left|short write|disk is full|\bENOSPC\b`)
 	// busError matches the signal for an error of a mapped file. A history without stacks has only the line before it.
 	busError      = regexp.MustCompile(`\bSIGBUS\b`)

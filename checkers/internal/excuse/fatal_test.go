@@ -27,6 +27,7 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 	const (
 		eio       = "panic: write wal: input/output error"
 		enospc    = "panic: write wal: no space left on device"
+		injected  = "panic: failed to commit tx: injected by sunder at beforeWriteMetaError"
 		invariant = "panic: entry 112 conflict with committed entry"
 		nilError  = "panic: runtime error: nil pointer dereference, after an input/output error"
 		noLog     = "panic: tocommit(214) is out of range [lastIndex(0)]"
@@ -58,6 +59,7 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 			follows(eio, diskError, fault(history.Impact{Down: n2, Disk: n2})),
 			says(11*s, eio, invariant, diskError), says(11*s, eio, nilError, diskError),
 			says(11*s, eio, enospc, diskError), says(11*s, enospc, eio, fullDisk),
+			follows(injected, diskError, fullDisk),
 			decides(
 				gaveUp(FailedDisk, 11*s, "fatal error: fault", diskError, signal("SIGBUS")),
 				gaveUp(FailedDisk, 11*s, "fatal error: fault", diskError, signal("SIGSEGV"))),
@@ -67,6 +69,8 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 			comes(eio, 13*s+margin, 13*s+margin+1, oneError, faultAt(13*s, 14*s, killed)), follows(enospc, oneFull, slowDisk),
 			follows(eio, oneError, fault(history.Impact{Disk: n2, Erring: n2})),
 			says(11*s, eio, invariant, oneError), says(11*s, eio, nilError, oneError), says(11*s, eio, enospc, oneError),
+			follows(injected, oneError, oneFull),
+			decides(onPurpose(oneError, exited(11*s, injected)), onPurpose(exited(11*s, injected))),
 			decides(onPurpose(oneError, exited(30*s, "EIO")), onPurpose(oneError, exited(11*s, "fatal"))),
 			decides(onPurpose(oneError, exited(30*s, "EIO")), onPurpose(oneError, exited(20*s), exited(30*s, "EIO"))),
 			decides(onPurpose(oneError, alarmed(11*s, eio), exited(11*s)), onPurpose(oneError, alarmed(11*s, invariant), exited(11*s, "EIO"))),
