@@ -41,7 +41,8 @@ func (s stuckRun) check(t *testing.T) checking.Result {
 	events := []history.Event{
 		note(0, history.FTest, "", history.Test{
 			Version: 1, Nodes: nodes, Checkers: []string{"recovery"}, Operations: []string{"read", "write"},
-			Reads: []string{"read"}, RecoverWithin: 10 * time.Second, OpTimeout: 800 * time.Millisecond,
+			Reads: []string{"read"}, Lasting: []string{"watch"},
+			RecoverWithin: 10 * time.Second, OpTimeout: 800 * time.Millisecond,
 			MajorityServes: !s.noPromise, Timing: &history.Timing{Election: s.election},
 			Traits: map[history.Trait]bool{history.ChangesVoters: s.changesVoters},
 		}),
@@ -265,6 +266,12 @@ func TestAFailedProbe(t *testing.T) {
 			return node != "n2" || !slices.Contains(kinds, f) || second < 20 || second > 32
 		}
 	}
+	var watches []history.Event
+	for second := 20; second <= 32; second++ {
+		watch := checktest.Read("k", "1", 1000*second, 1000*second+500)
+		watch.F = "watch"
+		watches = append(watches, checktest.CallEvents(9000+second, checktest.AtNode("n2", watch))...)
+	}
 	const bound = 10 * time.Second
 	for name, tt := range map[string]struct {
 		kinds   []string
@@ -277,6 +284,10 @@ func TestAFailedProbe(t *testing.T) {
 		"busy with reads":    {[]string{"write"}, []history.Event{probe(bound, "write"), waits("n2", 1)}, checking.Invalid, ""},
 		"starved":            {[]string{"read", "write"}, []history.Event{probe(bound, "read", "write"), waits("n2", 1)}, checking.Unknown, "n2 was starved"},
 		"another is starved": {[]string{"read", "write"}, []history.Event{probe(bound, "read", "write"), waits("n2", 0), waits("n1", 1)}, checking.Invalid, ""},
+		"starved, while its watches end": {
+			[]string{"read", "write"}, append(watches, probe(bound, "write"), waits("n2", 1)),
+			checking.Unknown, "n2 was starved",
+		},
 		"during a fault": {
 			[]string{"write"}, append(faultFor(0, history.Impact{Disk: []string{"n2"}}), probe(bound, "write")),
 			checking.Unknown, "free of faults",

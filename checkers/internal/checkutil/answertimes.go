@@ -10,11 +10,13 @@ import (
 // AnswerTimes has the times at which each node answered a call successfully, in ascending order.
 type AnswerTimes map[string][]time.Duration
 
-// AnswerTimesOf returns the times of the calls that count, or of all calls if counts is nil.
+// AnswerTimesOf returns the times of the calls that count, or of all calls if counts is nil. Lasting calls never count:
+// a watch succeeds when its client ends it, even if the node has sent nothing.
 func AnswerTimesOf(h *history.History, counts func(history.Call) bool) AnswerTimes {
+	notes := h.Notes()
 	times := AnswerTimes{}
 	for c := range h.Calls() {
-		if c.Kind() == history.OK && (counts == nil || counts(c)) {
+		if c.Kind() == history.OK && !notes.Lasts(c.F()) && (counts == nil || counts(c)) {
 			times[c.Node()] = append(times[c.Node()], c.End())
 		}
 	}
