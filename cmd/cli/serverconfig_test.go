@@ -159,6 +159,7 @@ func TestRandomSettingsOfAConfiguredRun(t *testing.T) {
 	args := append([]string{"run", "--dry-run", "--seed=2145554191"}, configFlags("etcd default-etcd")...)
 	out := unwrapped(requireExit(t, child.Valid, args...))
 	require.Contains(t, out, "--op-timeout 1s")
+	require.NotContains(t, out, "--op-timeout 260ms")
 	require.Contains(t, out, "Give --nodes")
 	require.NotContains(t, unwrapped(requireExit(t, child.Valid, append(args, "--nodes=3")...)), "Give --nodes")
 }

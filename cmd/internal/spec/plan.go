@@ -77,8 +77,12 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 			return nil, err
 		}
 	}
-	if err := s.apply(s.fallbacks(system)); err != nil {
+	fallbacks := s.fallbacks(system)
+	if err := s.apply(fallbacks); err != nil {
 		return nil, err
+	}
+	for name, value := range randomized {
+		randomized[name] = cmp.Or(fallbacks[name], value)
 	}
 
 	s.describeSettings(&about, randomized)
