@@ -70,13 +70,16 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 	if system.MostClients > 0 {
 		clients = min(clients, system.MostClients)
 	}
+	nodes := []string{"3", "3", "3", "3", "5", "5", "5", "5", "5", "4"}[r.IntN(10)]
+	timeout := time.Duration(between(0.25, longestOpTimeout.Seconds()) * float64(time.Second))
+
 	chosen := Settings{
-		"nodes":      []string{"3", "3", "3", "3", "5", "5", "5", "5", "5", "4"}[r.IntN(10)],
+		"nodes":      nodes,
 		"clients":    strconv.Itoa(clients),
 		"load":       LoadTides,
 		"canaries":   "true",
 		"roam":       "true",
-		"op-timeout": time.Duration(between(0.25, 2) * float64(time.Second)).Round(10 * time.Millisecond).String(),
+		"op-timeout": timeout.Round(10 * time.Millisecond).String(),
 		"nemesis":    sunder.DefaultNemesis,
 		"keys":       strconv.Itoa(int(between(4, 13))),
 		"vary":       "true",
@@ -117,6 +120,9 @@ func search(r *rand.Rand, system target.Entry) Settings {
 	return chosen
 }
 
+// longestOpTimeout is the longest random timeout of a call.
+const longestOpTimeout = 2 * time.Second
+
 // One run in realSpeedOneIn has real speed. Only these runs test locks, and have the proportions of a deployment
 // between timeouts and the work of processors and disks.
 const realSpeedOneIn = 6
@@ -142,8 +148,8 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	if system.Source != nil && chosen["limits"] != "" {
 		chosen["limits"] = system.Source.keptLimits(chosen["limits"])
 	}
-	if hasRace(system.Versions[0]) { // the race detector already makes a server several times slower
-		delete(chosen, "speed")
+	if hasRace(system.Versions[0]) {
+		lightenForRaceDetector(chosen)
 	}
 	if s.Given["hold"] || s.Given["rest"] { // the default nemesis would ignore them
 		chosen["nemesis"] = "mix"
@@ -173,6 +179,18 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	used := append(Owners("workload", workloads), Owner{"target", system.Name})
 	maps.DeleteFunc(chosen, func(name, _ string) bool { return !s.Parts.usedBy(name, used) })
 	return chosen, nil
+}
+
+// lightenForRaceDetector adapts random settings to servers that are several times slower. Clients that time out leave
+// their writes queued and send more, until a member lags too far to answer. A data race needs no large cluster.
+func lightenForRaceDetector(chosen Settings) {
+	delete(chosen, "speed")
+	if nodes, _ := strconv.Atoi(chosen["nodes"]); nodes > 3 {
+		chosen["nodes"] = "3"
+	}
+	if chosen["op-timeout"] != "" {
+		chosen["op-timeout"] = longestOpTimeout.String()
+	}
 }
 
 // needsPeers reports whether a given setting may be meant for a cluster of several members.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
@@ -158,13 +159,20 @@ func TestSettingsThatNeedABuild(t *testing.T) {
 	}
 }
 
-func TestRaceEditionRunsAtRealSpeed(t *testing.T) {
+func TestRaceEditionGetsALighterRun(t *testing.T) {
 	for seed := range 10 {
 		_, p, err := plan(t, "--target", "consul@v1.22.7+race", "--seed", fmt.Sprint(seed))
 		require.NoError(t, err)
 		require.Equal(t, 1, p.Test.Speed)
+		require.LessOrEqual(t, p.Test.Nodes, 3)
+		require.Equal(t, 2*time.Second, p.Test.OpTimeout)
 		require.True(t, p.Config.Target.Source(p.Config.Version).Race)
 	}
+
+	_, p, err := plan(t, "--target", "etcd@v3.7.5+race", "--nodes", "5", "--op-timeout", "300ms")
+	require.NoError(t, err)
+	require.Equal(t, 5, p.Test.Nodes)
+	require.Equal(t, 300*time.Millisecond, p.Test.OpTimeout)
 }
 
 func TestClientProcessesGetNoEdition(t *testing.T) {
