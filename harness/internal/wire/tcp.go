@@ -269,11 +269,16 @@ func (a *Assembler) open(id connID) *conn {
 	return c
 }
 
-// evict drops the connection that has been idle longest.
+// evict drops a refused connection, or else the one that has been idle longest. Peers may dial a killed node thousands
+// of times within [linger], and a refused connection has no segments that could still arrive.
 func (a *Assembler) evict() {
 	var oldest *conn
 	var oldestID connID
 	for id, c := range a.conns {
+		if c.refused() {
+			a.drop(id)
+			return
+		}
 		if oldest == nil || c.last.Before(oldest.last) {
 			oldest, oldestID = c, id
 		}
@@ -283,6 +288,8 @@ func (a *Assembler) evict() {
 		a.Missed(fmt.Sprintf("more than %d connections were open", maxConns))
 	}
 }
+
+func (c *conn) refused() bool { return c.server.reset && c.server.opened.IsZero() }
 
 func (c *conn) ended() bool { return c.client.reset || c.server.reset || c.client.fin && c.server.fin }
 

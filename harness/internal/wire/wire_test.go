@@ -177,13 +177,16 @@ func TestConnections(t *testing.T) {
 			}
 		}, 0, "connections were open"},
 		"many refused connections": {func(l *link) {
-			l.segment(server, 0, flagRST, nil)
+			idle := l.port
+			l.now = l.now.Add(time.Second)
 			for range maxConns {
 				l.port++
 				l.segment(client, 1, flagSYN, nil)
 				l.segment(server, 0, flagRST, nil)
 			}
-		}, 0, ""},
+			l.port = idle
+			l.write(client, vote)
+		}, 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLink(t, Hashicorp(""))
