@@ -262,7 +262,7 @@ func (s *searches) outcomeOf(f Finding) reports.Outcome {
 		o.Why = carriedLabel + o.Why
 	}
 	if remark, ok := s.remark(f.Signature, Replay); ok {
-		o.Why += " " + remark.Text
+		o.Why = strings.TrimSuffix(o.Why, ".") + ". " + remark.Text
 		o.Command = cmp.Or(remark.Command, o.Command)
 	}
 	return o
