@@ -9,6 +9,7 @@ runs:
   - reproducer: docs/examples/reproducers/etcd-lost-rename.yaml
   - reproducer: docs/examples/reproducers/etcd-older-snapshot.yaml
   - reproducer: docs/examples/reproducers/etcd-paused-leader.yaml
+  - reproducer: docs/examples/reproducers/etcd-unapplied-grant.yaml
   - reproducer: docs/examples/reproducers/consul-first-barrier.yaml
   - reproducer: docs/examples/reproducers/consul-late-confirmation.yaml
   - reproducer: docs/examples/reproducers/consul-late-renewal.yaml
