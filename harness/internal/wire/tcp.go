@@ -183,6 +183,9 @@ func (a *Assembler) Packet(at time.Time, ip []byte) {
 		h = &c.client
 	}
 	c.last, h.reset, h.fin = at, p.flags&flagRST != 0, h.fin || p.flags&flagFIN != 0
+	if byClient && p.flags&flagSYN != 0 && c.refused() { // the refusal was lost, and this attempt may succeed
+		c.server.reset = false
+	}
 	if p.flags&flagSYN != 0 && h.stream == nil && (h.opened.IsZero() || h.isn != p.seq) {
 		h.opened, h.isn, h.next = at, p.seq, p.seq+1
 	}

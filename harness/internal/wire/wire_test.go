@@ -176,6 +176,14 @@ func TestConnections(t *testing.T) {
 				l.connect(1)
 			}
 		}, 0, "connections were open"},
+		"many connections that are dialed again": {func(l *link) {
+			for range maxConns {
+				l.port++
+				l.segment(client, 1, flagSYN, nil)
+				l.segment(server, 0, flagRST, nil)
+				l.segment(client, 1, flagSYN, nil)
+			}
+		}, 0, "connections were open"},
 		"many refused connections": {func(l *link) {
 			idle := l.port
 			l.now = l.now.Add(time.Second)
