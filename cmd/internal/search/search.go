@@ -232,12 +232,12 @@ func (s *state) step(ctx context.Context) (run Run, err error) {
 
 // begin chooses the next run, and records it.
 func (s *state) begin() (a record.Attempt, args []string, err error) {
-	seed, err := s.nextSeed()
+	race := s.this.Runs()%raceOneIn == raceOneIn-1 && s.raceArgs != nil
+	seed, err := s.nextSeed(race)
 	if err != nil {
 		return a, nil, err
 	}
 	args = s.argsOf(seed)
-	race := s.this.Runs()%raceOneIn == raceOneIn-1 && s.raceArgs != nil
 	if race {
 		args = append(args, s.raceArgs...)
 	}

@@ -215,6 +215,19 @@ func TestFailFastAndTheRaceDetector(t *testing.T) {
 	require.Equal(t, 1, strings.Count(strings.Join(calls(s), " "), "--race"))
 }
 
+func TestARunWithTheRaceDetectorTakesNoTurnOfASize(t *testing.T) {
+	s := scripted(t.TempDir(), repeat("valid", raceOneIn)...)
+	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
+	st, damage, err := s.open(t.Context())
+	require.NoError(t, err)
+	defer st.dir.Close()
+
+	require.NoError(t, st.start(t.Context(), damage))
+	require.NoError(t, st.search(t.Context()))
+	require.Len(t, calls(s), raceOneIn)
+	require.Equal(t, raceOneIn-1, st.sizes.runs)
+}
+
 func TestAnInterruptedSearchDoesNotPass(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	s := scripted(t.TempDir(), repeat("valid", 5)...)

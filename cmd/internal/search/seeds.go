@@ -48,8 +48,9 @@ func (s *sizes) next(all []candidate) []candidate {
 	return slices.DeleteFunc(all, func(c candidate) bool { return c.size() != due })
 }
 
-// nextSeed returns the seed, of a few with the size that is due, whose settings have been tried least.
-func (s *state) nextSeed() (uint64, error) {
+// nextSeed returns the seed, of a few with the size that is due, whose settings have been tried least. A run
+// with the race detector has a small cluster whatever its seed, so it takes no size's turn.
+func (s *state) nextSeed(race bool) (uint64, error) {
 	var all []candidate
 	for range sampled {
 		seed := uint64(s.rand.Uint32())
@@ -60,7 +61,11 @@ func (s *state) nextSeed() (uint64, error) {
 		all = append(all, candidate{seed, settings})
 	}
 	s.noteTriggers(all)
-	due := s.sizes.next(all)
+
+	due := all
+	if !race {
+		due = s.sizes.next(all)
+	}
 	best := slices.MaxFunc(due[:min(candidates, len(due))], func(a, b candidate) int {
 		return cmp.Compare(s.merit(a), s.merit(b))
 	})

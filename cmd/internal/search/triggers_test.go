@@ -119,7 +119,7 @@ func TestASearchReadsTheReproducersThatItMakes(t *testing.T) {
 	require.NoError(t, st.search(t.Context()))
 	require.Empty(t, st.triggers, "it shrinks after its last run")
 
-	_, err = st.nextSeed()
+	_, err = st.nextSeed(false)
 	require.NoError(t, err)
 	require.Contains(t, st.triggers, "log/a")
 }
