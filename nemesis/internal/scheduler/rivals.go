@@ -31,9 +31,18 @@ func rivalCandidates(c Catalogue, v fault.View) []candidate {
 // answer it, unless it reads the time instead of counting ticks (Ongaro's thesis 6.2, 6.4).
 func pausedMinority(r *rand.Rand) []step {
 	return []step{
-		assignLoyal, begin(cutAway, loyal), begin(suspend, loyal), awaitElection, rush(leader), awaitWrite,
-		wait(r, 0.3, 1), heal(suspend, loyal), wait(r, 1, 2),
+		assignLoyal, begin(cutAway, loyal), awaitLastAnswers, begin(suspend, loyal),
+		awaitElection, rush(leader), awaitWrite, wait(r, 0.3, 1), heal(suspend, loyal), wait(r, 1, 2),
 	}
+}
+
+// awaitLastAnswers lets a leader that has just been cut off read its last answers, if late answers must be avoided.
+// Otherwise they wait in its sockets during the pause. The wait ends long before the leader would step down.
+func awaitLastAnswers(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+	if slices.Contains(v.Avoid, target.LateAnswers) {
+		p.steps = slices.Insert(p.steps, 1, awaitEffect, sleep(r, 0.1, 0.15))
+	}
+	return fault.Move{}, true
 }
 
 // slowRate lets a leader outlast the election of its successor by a few timeouts.

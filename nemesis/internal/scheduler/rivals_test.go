@@ -39,31 +39,49 @@ func TestASlowClockNeedsAdjustableClocks(t *testing.T) {
 	require.Equal(t, "clock", perform(t, slowMinority, 1, v, true)[0].Family)
 }
 
-func TestLateAnswersCanBeAvoided(t *testing.T) {
-	// stepsDown returns for how long the old leader's clock ran normally before its links were healed.
-	stepsDown := func(avoid ...string) time.Duration {
-		v := ledByN1(3)
-		v.Avoid = avoid
-		healed := map[int]time.Duration{}
-		r := aRand()
-		for p := newPlay(builtIn(), r, slowMinority); len(healed) < 2; {
-			m, _ := p.next(r, v)
-			for _, id := range m.Heal {
-				healed[id] = v.Elapsed
-			}
-			v.Standing = afterHealing(v, m.Heal).Standing
-			if m.Start != nil {
-				v.Standing = append(v.Standing, fault.Active{ID: len(v.Standing), Fault: *m.Start, Since: v.Elapsed})
-			}
-			if len(v.Standing) == 2 {
-				v.Leaders = []string{"n2"}
-			}
-			v.Elapsed += m.Wait
+// timesOfTwoFaults plays a scenario with two faults, and returns when each began and when it was healed.
+func timesOfTwoFaults(s scenario, avoid ...string) (began []time.Duration, healed map[int]time.Duration) {
+	v := ledByN1(3)
+	v.Avoid = avoid
+	healed = map[int]time.Duration{}
+	r := aRand()
+	for p := newPlay(builtIn(), r, s); len(healed) < 2; {
+		m, _ := p.next(r, v)
+		for _, id := range m.Heal {
+			healed[id] = v.Elapsed
 		}
-		return healed[1] - healed[0]
+		v.Standing = afterHealing(v, m.Heal).Standing
+		if m.Start != nil {
+			v.Standing = append(v.Standing, fault.Active{ID: len(began), Fault: *m.Start, Since: v.Elapsed})
+			began = append(began, v.Elapsed)
+		}
+		if len(v.Standing) == 2 {
+			v.Leaders = []string{"n2"}
+		}
+		v.Elapsed += m.Wait
 	}
-	require.Zero(t, stepsDown())
-	require.Greater(t, stepsDown(target.LateAnswers), electionTimeout(ledByN1(3)))
+	return began, healed
+}
+
+func TestLateAnswersCanBeAvoided(t *testing.T) {
+	timeout := electionTimeout(ledByN1(3))
+
+	t.Run("a slow leader steps down before its links are healed", func(t *testing.T) {
+		_, healed := timesOfTwoFaults(slowMinority)
+		require.Equal(t, healed[0], healed[1])
+
+		_, healed = timesOfTwoFaults(slowMinority, target.LateAnswers)
+		require.Greater(t, healed[1]-healed[0], timeout)
+	})
+
+	t.Run("a leader reads its last answers before it is paused", func(t *testing.T) {
+		began, _ := timesOfTwoFaults(pausedMinority)
+		require.LessOrEqual(t, began[1]-began[0], time.Millisecond)
+
+		began, _ = timesOfTwoFaults(pausedMinority, target.LateAnswers)
+		require.GreaterOrEqual(t, began[1]-began[0], timeout/10)
+		require.Less(t, began[1]-began[0], timeout/4, "its lease lasts for half a timeout")
+	})
 }
 
 func TestForgetfulVotersLosePower(t *testing.T) {
