@@ -114,6 +114,21 @@ func TestLimitsOfTolerance(t *testing.T) {
 	}
 }
 
+func TestASymptomIncludesItsVariants(t *testing.T) {
+	const plain, named = "log/panic/panic-oh-no", "log/panic/named"
+	for symptom, want := range map[string]string{
+		plain:                named,
+		"log/panic":          named,
+		"log/panic/panic-oh": plain,
+	} {
+		bug := history.KnownBug{ID: "db#1", Ref: "db#1", Symptom: symptom, Signatures: []string{named}}
+		h := historyWithAlarms(t, []history.KnownBug{bug}, "panic: oh no")
+		results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{})
+		require.NoError(t, err)
+		require.Equal(t, []string{want}, checktest.Signatures(results[0].Findings), symptom)
+	}
+}
+
 // The first violation must not vouch for a repeat at another node.
 func TestEachRepeatNeedsThePrecondition(t *testing.T) {
 	accepted := history.KnownBug{Signatures: []string{"log/panic/panic-oh"}, When: precondition.SecondSnapshot, Tolerated: true}

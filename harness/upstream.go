@@ -68,9 +68,12 @@ func (t *Test) noteLibraries(bugs []history.KnownBug) {
 	}
 }
 
+// faultTriggers are the triggers of known bugs that directors avoid.
+var faultTriggers = []string{target.StalledGoroutines, target.LateAnswers, target.RepeatedTransfers}
+
 // avoid has the workloads avoid a trigger, and reports whether they or the directors do.
 func (t *Test) avoid(trigger string) (avoided bool) {
-	if trigger == target.StalledGoroutines || trigger == target.LateAnswers { // named faults are injected as they are
+	if slices.Contains(faultTriggers, trigger) { // named faults are injected as they are
 		directed := func(l fault.Stream) bool { return l.Direct != nil }
 		return len(t.Lanes) > 0 && len(lists.Filter(t.Lanes, directed)) == len(t.Lanes) && t.Schedule == nil && t.Hands == nil
 	}

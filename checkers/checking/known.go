@@ -52,7 +52,7 @@ func (k knownBugs) identify(checker string, f *Finding) {
 	prefix := checker + "/" + prose.Slug(f.Anomaly.Name) + "/"
 	f.Signature = strings.TrimSuffix(prefix+f.Variant, "/")
 	for _, b := range k.bugs {
-		if b.Symptom != "" && f.HasSignature(b.Symptom) && k.holds(b.When, *f) {
+		if b.Symptom != "" && f.hasSymptom(b.Symptom) && k.holds(b.When, *f) {
 			f.Signature = b.Signatures[0]
 			f.Variant = strings.TrimPrefix(f.Signature, prefix)
 			f.Formerly = nil
@@ -78,6 +78,11 @@ func (k knownBugs) identify(checker string, f *Finding) {
 // HasSignature reports whether a signature is that of the finding, or was in an earlier release.
 func (f Finding) HasSignature(signature string) bool {
 	return f.Signature == signature || slices.Contains(f.Formerly, signature)
+}
+
+// hasSymptom reports whether the finding has a signature, or a variant of it.
+func (f Finding) hasSymptom(signature string) bool {
+	return f.HasSignature(signature) || strings.HasPrefix(f.Signature, signature+"/")
 }
 
 // holds reports whether a finding and each of its repeats meet a precondition.

@@ -36,6 +36,18 @@ var LateAnswers = excuse.DeclarePrecondition(excuse.LateAnswers, excuse.Rule{
 	Why:      "hashicorp/raft takes any answer of a follower for the confirmation of all reads that wait for one.",
 })
 
+// RepeatedTransfers requires that the leader's process was asked more than once in an earlier term to hand over, while
+// a follower may not have answered.
+var RepeatedTransfers = excuse.DeclarePrecondition(excuse.RepeatedTransfers, excuse.Rule{
+	Name:     "repeated-transfers",
+	Checkers: []string{"recovery"},
+	Event:    "a leader is asked twice in one term to hand over, while a fault delays a follower",
+	Anomaly:  "an outage (variant after-repeated-transfers)",
+	Node:     "any",
+	Period:   "whenever that process leads again",
+	Why:      "In hashicorp/raft, the second transfer can stay in progress for ever, and the leader then refuses writes.",
+})
+
 // All returns every precondition.
 func All() (all []history.Precondition) {
 	for _, r := range excuse.Table {

@@ -14,6 +14,7 @@ runs:
   - reproducer: docs/examples/reproducers/consul-late-confirmation.yaml
   - reproducer: docs/examples/reproducers/consul-late-renewal.yaml
   - reproducer: docs/examples/reproducers/consul-raft-695.yaml
+  - reproducer: docs/examples/reproducers/consul-raft-696.yaml
   - reproducer: docs/examples/reproducers/consul-rate-handler-race.yaml
   - reproducer: docs/examples/reproducers/consul-regained-leadership.yaml
   - reproducer: docs/examples/reproducers/consul-retried-expiry.yaml

@@ -39,7 +39,8 @@ type KnownBug struct {
 
 	// When is the evidence that the history must have for a finding to be this bug; empty if it needs none.
 	When Precondition `json:"when,omitempty"`
-	// Symptom is a broader signature. A finding that has it, and meets the precondition, gets the first of Signatures.
+	// Symptom is a broader signature. A finding that has it or one of its variants, and meets the precondition, gets the
+	// first of Signatures.
 	Symptom string `json:"symptom,omitempty"`
 	// AtMost limits how often each checker may find a tolerated bug. Beyond it, the verdict is unknown.
 	AtMost Bound `json:"at_most,omitempty"`

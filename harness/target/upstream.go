@@ -19,3 +19,7 @@ const StalledGoroutines = "stalled-goroutines"
 // LateAnswers is the trigger of a bug that shows when a leader, still in office after the election of its successor,
 // receives answers that were sent before that election. Directors can avoid it.
 const LateAnswers = "late-answers"
+
+// RepeatedTransfers is the trigger of a bug that shows when a leader is asked again to hand over to a member that has
+// not answered. Directors can avoid it.
+const RepeatedTransfers = "repeated-transfers"

@@ -156,6 +156,37 @@ func LateAnswers(l *Ledger) (all []Window) {
 	return all
 }
 
+// RepeatedTransfers returns the later reigns of each process that was asked more than once in a term to hand over,
+// while a fault may have kept another member from answering.
+func RepeatedTransfers(l *Ledger) (all []Window) {
+	for _, r := range l.leaders() {
+		if l.hinderedTransfers(r) < 2 {
+			continue
+		}
+		for _, later := range l.leaders() {
+			if r.reelectedIn(later) {
+				all = append(all, Window{From: later.won, To: min(later.replaced, later.ended)})
+			}
+		}
+	}
+	return all
+}
+
+// hinderedTransfers counts the transfers of a reign that began while a fault delayed a follower.
+func (l *Ledger) hinderedTransfers(r reign) (n int) {
+	for _, f := range l.notes.Faults {
+		inReign := r.won <= f.Began && f.Began < r.replaced
+		if !f.Took.Transfer || f.Nothing || !inReign {
+			continue
+		}
+		hindered := func(node string) bool { return node != r.node && l.Covers(delayed, node, f.Began, f.Began) }
+		if slices.ContainsFunc(l.notes.MembersAt(f.Began), hindered) {
+			n++
+		}
+	}
+	return n
+}
+
 func newLeaders(l *Ledger) (all []Window) {
 	for _, r := range l.leaders() {
 		all = append(all, Window{From: r.won, To: r.won})

@@ -3,6 +3,7 @@ package excuse
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -14,6 +15,19 @@ func declared(name string) *Rule {
 
 func slowTo(node string) event {
 	return faultAt(9*s, 12*s, history.Impact{Slow: []history.Link{{From: "n3", To: node}}})
+}
+
+func transferAt(at time.Duration) event { return faultAt(at, at+s, history.Impact{Transfer: true}) }
+
+func away(node string, until time.Duration) event {
+	return faultAt(0, until, history.Impact{Down: []string{node}, Paused: []string{node}})
+}
+
+// askedTwice makes n1 lead, and asks it twice to hand over while n2 is paused.
+func askedTwice(l *Ledger) {
+	handsOver(s)(l)
+	away("n2", 4*s)(l)
+	transferAt(3 * s)(l)
 }
 
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
@@ -119,6 +133,15 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 		declared("late-answers"): {
 			begins(10*s-margin, deposed, slowTo("n1")), ends(learned, deposed, slowTo("n1")),
 			needs(slowTo("n1"), slowTo("n2"), deposed), begins(12*s, deposed, cut),
+		},
+		declared("repeated-transfers"): {
+			begins(10*s, askedTwice, succeeds("n1", 2, 10*s)),
+			ends(12*s, askedTwice, succeeds("n1", 2, 10*s), succeeds("n2", 3, 12*s)),
+			needs(succeeds("n1", 2, 8*s), succeeds("n2", 2, 8*s), askedTwice),
+			needs(nothing, exited(5*s), askedTwice, succeeds("n1", 2, 8*s)),
+			needs(transferAt(8*s-1), transferAt(8*s), handsOver(s), away("n2", 9*s), succeeds("n1", 2, 8*s)),
+			needs(away("n2", 3*s), away("n2", 3*s-1), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
+			needs(away("n2", 4*s), away("n1", 4*s), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
 		},
 		declared("removed-member"): {
 			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),

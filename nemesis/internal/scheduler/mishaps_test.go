@@ -10,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // threatens reports whether a fault stops the leader n1, or takes its quorum.
@@ -36,6 +37,23 @@ func TestMishapsLeaveTheLeaderInOffice(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestRepeatedTransfersCanBeAvoided(t *testing.T) {
+	// requests returns each number of transfers that some play has asked for.
+	requests := func(avoid ...string) (counts []int) {
+		v := searchView(3)
+		v.Avoid = avoid
+		for seed := range uint64(20) {
+			faults := performInSearch(t, failedHandOvers, seed, v)
+			transfers := slices.DeleteFunc(faults, func(f fault.Fault) bool { return f.Family != "move-leader" })
+			counts = append(counts, len(transfers))
+		}
+		slices.Sort(counts)
+		return slices.Compact(counts)
+	}
+	require.Equal(t, []int{1, 2, 3}, requests())
+	require.Equal(t, []int{1}, requests(target.RepeatedTransfers))
 }
 
 func TestADefaultRunProbesAfterEachMishap(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -78,8 +79,13 @@ func transfer(to string) step {
 		if len(receiver) == 0 {
 			return fault.Move{}, true
 		}
+		if receiver[0] == p.receiver && slices.Contains(v.Avoid, target.RepeatedTransfers) {
+			return fault.Move{}, true
+		}
+
 		m, done := launch(handOver, leader)(p, r, v)
 		if m.Start != nil {
+			p.receiver = receiver[0]
 			m.Start.Deeds[0].With, _ = json.Marshal(map[string]string{"to": receiver[0]}) // strings always marshal
 		}
 		return m, done

@@ -22,6 +22,7 @@ type play struct {
 	term      uint64             // the term of the last election that a step waited for
 	faults    map[faultKey][]int // the IDs of the active faults, oldest first
 	starting  *faultKey          // the fault that the last move started; its ID appears in the next view
+	receiver  string             // the node to which a leader was last asked to hand over
 	// Steps do not see the faults in the background, so they neither wait for those nor avoid them.
 	background map[faultKey]bool
 	hidden     []fault.Active // the faults in the background, as of the current view

@@ -33,4 +33,11 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Ref: "consul/outdated-snapshot", About: "such a snapshot deletes a server's later entries, and it cannot start again",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Signatures: []string{"log/panic/panic-log-not-found"},
 	},
+	{
+		// It has a signature of its own, so that a run which avoids it still rules out other outages.
+		Ref: "hashicorp/raft#696", About: "a transfer of the leadership never ends, and its server refuses all writes",
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
+		Trigger: target.RepeatedTransfers, When: precondition.RepeatedTransfers,
+		Symptom: "recovery/no-recovery", Signatures: []string{"recovery/no-recovery/after-repeated-transfers"},
+	},
 }
