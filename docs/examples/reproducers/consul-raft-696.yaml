@@ -5,18 +5,21 @@ finding: recovery/no-recovery/after-repeated-transfers
 target: consul@v1.22.7
 workload: register
 flags:
+  limits: DefaultMaxRPCsInFlight=1 # without pipelining, which can read the channel a last time
   nodes: 3
   rate: 200
   recover-timeout: 5s
   speed: 3
-  time-limit: 20s
-schedule:
-  every: 5s
+  time-limit: 10s
+schedule: # the run ends by making each server lead in turn
+  every: 4s
   faults:
-    # Ask twice to hand over to a server that cannot answer.
-    - at 500ms isolate n2 for 1500ms while n1 leads
+    # Ask twice to hand over to a server that the leader cannot reach.
+    - at: 500ms
+      for: 2500ms
+      leader: n1
+      fault: {family: hold, deeds: [{deed: hold, links: [{from: n1, to: n2}, {from: n2, to: n1}]}]}
     - {at: 800ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     - {at: 1300ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
-    # Depose the leader, and then let it lead again.
-    - at 1800ms isolate n1 for 1800ms while n1 leads
-    - {at: 4400ms, for: 10ms, leader: n2, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n2], with: {to: n1}}]}}
+    # Depose the leader before that server answers.
+    - at 1800ms hold:isolate n1 for 1200ms while n1 leads
