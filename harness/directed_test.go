@@ -102,6 +102,7 @@ func TestDirectorViews(t *testing.T) {
 		require.Empty(t, first.Standing)
 		require.Contains(t, first.Can, capability.NodeKill)
 		require.Equal(t, []string{"n1"}, first.Leaders)
+		require.Equal(t, test.Seed, first.Seed)
 		require.InDelta(t, test.TimeLimit.Seconds(), (first.Elapsed + first.Left).Seconds(), 2.1)
 		require.Len(t, p.views[1].Standing, 1)
 		require.Equal(t, "n1", p.views[1].Standing[0].Fault.Nodes[0])

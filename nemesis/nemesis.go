@@ -205,6 +205,10 @@ const (
 	searchSpec = "search"
 )
 
+// SearchTurns is the number of turns in which the scheduler "search" goes through its overlaps and kinds of scenarios.
+// The turn of a run is the remainder of its seed, divided by this number.
+const SearchTurns = scheduler.Turns
+
 // Directors returns the names and descriptions of the schedulers, which choose their own faults and timing.
 func Directors() map[string]string {
 	return map[string]string{

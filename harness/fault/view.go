@@ -59,6 +59,8 @@ type View struct {
 	Failovers []history.FailureKind
 	// Events says how often each event has happened so far. In the keys, only Event and What are set.
 	Events map[Trigger]uint64
+	// Seed is the seed of the run. It is set for a [Director], for choices that must follow from the seed in a known way.
+	Seed uint64
 }
 
 // Active is an active fault: one that is being injected, in effect, or being healed.

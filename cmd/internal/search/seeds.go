@@ -3,7 +3,10 @@ package search
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+
+	"github.com/sunder-dev/sunder/nemesis"
 )
 
 const (
@@ -48,12 +51,20 @@ func (s *sizes) next(all []candidate) []candidate {
 	return slices.DeleteFunc(all, func(c candidate) bool { return c.size() != due })
 }
 
+// seedInTurn returns a random seed that gives the nemesis the turn after that of the last run. A short search that left
+// this to chance would often miss a whole kind of scenario. Shards begin at different turns.
+func (s *state) seedInTurn() uint64 {
+	const turns = nemesis.SearchTurns
+	turn := (s.Seed%turns + uint64(s.Shard+s.ledger.Runs())) % turns
+	return s.rand.Uint64N(math.MaxUint32/turns)*turns + turn
+}
+
 // nextSeed returns the seed, of a few with the size that is due, whose settings have been tried least. A run
 // with the race detector has a small cluster whatever its seed, so it takes no size's turn.
 func (s *state) nextSeed(race bool) (uint64, error) {
 	var all []candidate
 	for range sampled {
-		seed := uint64(s.rand.Uint32())
+		seed := s.seedInTurn()
 		settings, err := s.Settings(append(s.argsOf(seed), s.Pin...))
 		if err != nil {
 			return 0, fmt.Errorf("seed %d: %w", seed, err)

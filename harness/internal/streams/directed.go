@@ -96,6 +96,7 @@ func (d *directedDriver) view(seen observe.EventCounts) fault.View {
 	v := env.Observer.View(env.Cluster)
 	v.Can, v.Standing, v.Events = env.capabilities(), active, seen
 	v.Elapsed = time.Since(env.Ledger.Began)
+	v.Seed = env.Seed
 	env.CompleteView(&v)
 	return v
 }

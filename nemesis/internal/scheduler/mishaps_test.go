@@ -63,32 +63,31 @@ func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
 	require.GreaterOrEqual(t, len(probes), 4)
 }
 
-func TestSomeRunsOfASearchKeepTheirLeaderAfterTheOpening(t *testing.T) {
+func TestARunWithMishapsKeepsItsLeaderAfterTheOpening(t *testing.T) {
 	const faultTime = time.Minute
-	runs := map[stage]int{}
-	for seed := range uint64(20) {
+	for seed := range uint64(8) {
 		s, v := Search(builtIn()).(*search), searchView(5)
+		v.Seed = seedFor(onMishaps)
 		v.MajorityServes = true
 		v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}, "n4": {}, "n5": {}}
 		r := rand.New(rand.NewPCG(seed, 1))
-		faults := map[stage]int{}
+		inOpening, later := 0, 0
 		for id := 0; v.Elapsed < faultTime; id++ {
 			v.Left = faultTime - v.Elapsed
 			m := s.Next(r, v)
 			v.Standing = afterHealing(v, m.Heal).Standing
 			if m.Start != nil {
-				faults[s.stage]++
-				if s.stage == keepingLeader {
+				if s.opening {
+					inOpening++
+				} else {
+					later++
 					require.False(t, threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
 				}
 				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
 			}
 			v.Elapsed += m.Wait
 		}
-		require.Len(t, faults, 2, "seed %d", seed)
-		require.Positive(t, faults[opening], "seed %d", seed)
-		runs[s.stage]++
+		require.Positive(t, inOpening, "seed %d", seed)
+		require.Positive(t, later, "seed %d", seed)
 	}
-	require.Positive(t, runs[keepingLeader])
-	require.Greater(t, runs[exploring], runs[keepingLeader])
 }

@@ -210,7 +210,8 @@ func TestOverlapsOfASingleMember(t *testing.T) {
 
 func TestOverlapsNeedFailpoints(t *testing.T) {
 	withOverlaps := func(v fault.View) (runs int) {
-		for seed := range uint64(100) {
+		for seed := range uint64(Turns) {
+			v.Seed = seed
 			s := Search(builtIn()).(*search)
 			s.Next(rand.New(rand.NewPCG(seed, 1)), v)
 			if _, ok := s.chosen.inner.(*overlapping); ok {
@@ -220,28 +221,24 @@ func TestOverlapsNeedFailpoints(t *testing.T) {
 		return runs
 	}
 	v := ableView(3)
-	require.InDelta(t, 50, withOverlaps(v), 15)
+	require.Equal(t, 4, withOverlaps(v))
 	v.Can = slices.DeleteFunc(v.Can, func(c capability.Name) bool { return c == capability.NodeFailpoint })
 	require.Zero(t, withOverlaps(v))
 }
 
 func TestATargetFileWithoutALeaderGetsOverlaps(t *testing.T) {
-	withOverlaps := 0
-	for seed := range uint64(20) {
+	for seed := range uint64(10) {
 		v := ableView(3)
 		v.Adapt, v.Leaders, v.Can = true, nil, capability.Missing(v.Can, []capability.Name{capability.Leader})
 		r := rand.New(rand.NewPCG(seed, 1))
-		o, ok := (&search{Catalogue: builtIn()}).choose(r, v).(*overlapping)
-		if !ok {
-			continue
-		}
-		withOverlaps++
+		v.Seed = seedFor(onOverlaps)
+		o, ok := (&search{Catalogue: builtIn()}).pursue(r, v).(*overlapping)
+		require.True(t, ok)
 		for m := o.Next(r, v); m.Start == nil; m = o.Next(r, v) {
 			v.Elapsed += m.Wait
 			require.Less(t, v.Elapsed, time.Minute, "it must not wait for a leader")
 		}
 	}
-	require.InDelta(t, 10, withOverlaps, 5)
 }
 
 func TestAStuckClusterIsLeftAlone(t *testing.T) {

@@ -52,8 +52,8 @@ func Watch(c Catalogue) fault.Director {
 	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
 }
 
-// Search returns a scheduler for one run. In some runs, it makes pairs of operations overlap, one after the other, and
-// in some it keeps the leader. In the others, it is like [Watch].
+// Search returns a scheduler for one run. Depending on the seed, it makes pairs of operations overlap, keeps the
+// leader, plays only rare scenarios, or is like [Watch].
 func Search(c Catalogue) fault.Director { return &search{Catalogue: c} }
 
 // withExplicit returns a catalogue that also offers the explicit families.

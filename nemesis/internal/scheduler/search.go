@@ -9,38 +9,43 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// search opens a run with the scenarios that put two leaders in office. It gives the rest to one of three things:
-// mishaps under one leader, overlaps, or the other scenarios. Each of those takes seconds, so a run that alternated
-// would finish few.
+// search opens a run with the scenarios that put two leaders in office, and gives the rest to one focus. Each scenario
+// or overlap takes seconds, so a run that alternated would finish few.
 type search struct {
 	Catalogue
-	stage  stage
-	chosen *adaptive // set by the first call
+	opening bool
+	chosen  *adaptive // set by the first call
 	// writes is the number of acknowledged writes, and quietSince the time since which there was neither one nor a fault.
 	writes     uint64
 	quietSince time.Duration
 	faulty     bool // the last view had a fault
 }
 
-// A stage is a part of a run of a search.
-type stage int
+// A focus is what a run of a search does after its opening.
+type focus int
 
 const (
-	opening       stage = iota
-	keepingLeader       // until the end, so that the final checks also find what that leader has left undone
-	exploring
+	onOverlaps focus = iota
+	onMishaps        // until the end, so that the final checks also find what the leader has left undone
+	onRareScenarios
+	onEverything // all scenarios, between random episodes
 )
 
-const (
-	// openingShare is the share of a run that its opening takes.
-	openingShare = 0.1
-	// keptLeaderOneIn is how many runs there are for each that keeps its leader.
-	keptLeaderOneIn = 3
-)
+// Turns is the length of the rotation. It is prime, so that a focus does not keep meeting the same cluster size, or
+// anything else that a search does periodically.
+const Turns = 7
+
+// rotation has the focus of a run, by the remainder of its seed. That lets a search give each focus its share of a few
+// runs, and whatever repeats a seed repeats its focus.
+var rotation = [Turns]focus{
+	onOverlaps, onMishaps, onRareScenarios, onEverything, onOverlaps, onMishaps, onRareScenarios,
+}
+
+// openingShare is the share of a run that its opening takes.
+const openingShare = 0.1
 
 func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	if s.chosen == nil {
-		s.chosen = &adaptive{Catalogue: s.Catalogue}
 		s.open(r, v)
 	}
 	if s.stuck(v) {
@@ -48,30 +53,46 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	}
 
 	past := v.Elapsed.Seconds() / (v.Elapsed + v.Left).Seconds()
-	if s.stage == opening && past >= openingShare && s.chosen.inner.betweenPlays() {
-		s.endOpening(r, v)
+	if s.opening && past >= openingShare && s.chosen.inner.betweenPlays() {
+		s.opening = false
+		s.chosen.inner = s.pursue(r, v)
 	}
 	return s.chosen.Next(r, v)
 }
 
-// open begins the run. Only a cluster that can be probed and can lose a member has an opening, or keeps its leader.
+// open begins the run.
 func (s *search) open(r *rand.Rand, v fault.View) {
-	if v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt {
+	s.chosen = &adaptive{Catalogue: s.Catalogue}
+	s.opening = hasKnownQuorum(v)
+	if s.opening {
 		s.chosen.inner = only(s.Catalogue, r, v, rivalCandidates(s.Catalogue, v))
-		return
+	} else {
+		s.chosen.inner = s.pursue(r, v)
 	}
-	s.stage = exploring
-	s.chosen.inner = s.choose(r, v)
 }
 
-func (s *search) endOpening(r *rand.Rand, v fault.View) {
-	if r.IntN(keptLeaderOneIn) == 0 {
-		s.stage = keepingLeader
-		s.chosen.inner = only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
-		return
+// hasKnownQuorum reports whether the cluster has a leader and known timeouts, can be probed, and can lose a member.
+func hasKnownQuorum(v fault.View) bool {
+	return v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt
+}
+
+// pursue returns the scheduler for the run's focus. If the cluster does not allow mishaps, it gets overlaps. Anything
+// else that it does not allow is replaced by all scenarios.
+func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
+	focus := rotation[v.Seed%Turns]
+	if focus == onMishaps && hasKnownQuorum(v) {
+		return only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
 	}
-	s.stage = exploring
-	s.chosen.inner = s.choose(r, v)
+
+	wantsOverlaps := focus == onOverlaps || focus == onMishaps
+	if wantsOverlaps && (len(v.Nodes) >= minNodes || alone(v)) {
+		if o := newOverlaps(s.withExplicit(), v); o != nil {
+			return &overlapping{Catalogue: s.withExplicit(), overlaps: o}
+		}
+	}
+
+	canFailOver := len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader)
+	return &watch{swarm: newSwarm(s.Catalogue), search: true, onlyRare: focus == onRareScenarios && canFailOver}
 }
 
 // only returns a scheduler that plays nothing but some scenarios.
@@ -87,18 +108,6 @@ func (s *search) stuck(v fault.View) bool {
 		s.writes, s.quietSince, s.faulty = v.Events[acknowledged], v.Elapsed, len(v.Standing) > 0
 	}
 	return s.writes > 0 && v.Elapsed-s.quietSince > patience/2*electionTimeout(v)
-}
-
-func (s *search) choose(r *rand.Rand, v fault.View) interruptible {
-	if r.IntN(2) == 0 && (len(v.Nodes) >= minNodes || alone(v)) {
-		if o := newOverlaps(s.withExplicit(), v); o != nil {
-			return &overlapping{Catalogue: s.withExplicit(), overlaps: o}
-		}
-	}
-	// The first runs of a search find most of what the common scenarios can. If the ledger has overlaps, those runs
-	// are over.
-	later := len(s.Families["freeze"].Tried) > 0
-	return &watch{swarm: newSwarm(s.Catalogue), search: true, onlyRare: later && r.IntN(2) == 0}
 }
 
 // overlapping plays one overlap after another.

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -100,28 +99,17 @@ func TestScenariosWithoutALeader(t *testing.T) {
 	}
 }
 
-func TestLaterRunsOfASearchMayPlayOnlyRareScenarios(t *testing.T) {
+func TestSomeRunsOfASearchPlayOnlyRareScenarios(t *testing.T) {
 	v := promising(3)
-	kinds := func(tried map[string]map[string]map[string]int) map[int]bool {
-		c := builtIn()
-		c.Families = maps.Clone(c.Families)
-		freeze := c.Families["freeze"]
-		freeze.Tried = tried
-		c.Families["freeze"] = freeze
-		counts := map[int]bool{}
-		for seed := range uint64(40) {
-			r := rand.New(rand.NewPCG(seed, 1))
-			if w, ok := (&search{Catalogue: c}).choose(r, v).(*watch); ok {
-				w.nextScenario(r, v)
-				counts[len(w.candidates)] = true
-			}
-		}
-		return counts
+	scenarios := func(f focus) int {
+		r := rand.New(rand.NewPCG(1, 1))
+		v.Seed = seedFor(f)
+		w := (&search{Catalogue: builtIn()}).pursue(r, v).(*watch)
+		w.nextScenario(r, v)
+		return len(w.candidates)
 	}
-	first, later := kinds(nil), kinds(map[string]map[string]map[string]int{"compact": {}})
+
 	rare := len(rareCandidates(builtIn(), v))
-	require.Len(t, first, 1)
-	require.NotContains(t, first, rare)
-	require.Len(t, later, 2)
-	require.Contains(t, later, rare)
+	require.Equal(t, rare, scenarios(onRareScenarios))
+	require.Greater(t, scenarios(onEverything), rare)
 }
