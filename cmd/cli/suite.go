@@ -112,7 +112,7 @@ unknown or did not run; else 0.`,
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/suite-<time>-<name>)")
 	flags.StringVar(&f.only, "only", "", "run only the tests with this name, or that match this regular expression")
 	flags.StringVar(&f.shard, "shard", "1/1", cmdline.ShardUsage)
-	flags.Uint64Var(&f.seed, "seed", 0, "number to add to the seed of every test")
+	flags.Uint64Var(&f.seed, "seed", 0, "number to add to the seed of every test, except to a reproducer's own")
 	flags.StringVar(&f.fleet, "fleet", "", "run all tests on this fleet, whatever the file says")
 	flags.DurationVar(&f.timeLimit, "time-limit", 0, "give all tests this duration of load, whatever the file says")
 	flags.IntVar(&f.jobs, "jobs", 1, "tests to run at once; clusters that compete for CPU may look broken")

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -188,6 +189,21 @@ func TestSuiteBudget(t *testing.T) {
 	code, stdout, _ = typed(t, "suite", "smoke", "--list", "--seed", "41", "--only", "stale-read")
 	require.Equal(t, child.Valid, code)
 	require.Equal(t, "invalid  raft/local/(default)/none bug=stale-read time-limit=5s seed 42\n", stdout)
+}
+
+func TestANightKeepsTheSeedOfAReproducer(t *testing.T) {
+	const reproducer = "version: 1\nfinding: linear/stale-read\ntarget: raft\nfleet: local\nnemesis: kill\n"
+	for name, tt := range map[string]struct{ inFile, inEntry, want string }{
+		"its own seed":     {"seed: 7", "", "r seed 7\n"},
+		"the entry's seed": {"seed: 7", ", seed: 2", "r seed 102\n"},
+		"no seed":          {"", "", "r seed 101\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			entry := fmt.Sprintf("{name: r, reproducer: %q%s}", writeFile(t, "r.yaml", reproducer+tt.inFile), tt.inEntry)
+			file := writeFile(t, "s.yaml", "runs: ["+entry+"]")
+			require.Contains(t, requireExit(t, child.Valid, "suite", file, "--list", "--seed", "100"), tt.want)
+		})
+	}
 }
 
 func TestTheFleetOfASuite(t *testing.T) {

@@ -89,7 +89,7 @@ func (f *suiteFlags) rules() suite.Rules {
 
 // override returns a test case as the flags change it.
 func (f *suiteFlags) override(c suite.Cell) suite.Cell {
-	c.Seed += f.seed
+	c.Seed += f.seedOffset(c)
 	c.Fleet = cmp.Or(f.fleet, c.Fleet)
 	if f.timeLimit > 0 {
 		c.Flags = maps.Clone(c.Flags)
@@ -98,6 +98,14 @@ func (f *suiteFlags) override(c suite.Cell) suite.Cell {
 		delete(c.Own, "time-limit")
 	}
 	return c
+}
+
+// seedOffset returns what --seed adds to the seed of a test case.
+func (f *suiteFlags) seedOffset(c suite.Cell) uint64 {
+	if c.KeepsSeed {
+		return 0
+	}
+	return f.seed
 }
 
 // selector returns the condition of --only, which is a name, with or without its seed, or a regular expression.

@@ -29,6 +29,7 @@ func (e *entry) addReproducer(own map[string]string) (map[string]string, error) 
 
 	e.Name = cmp.Or(e.Name, e.Reproducer)
 	flags := r.RunFlags(e.Reproducer)
+	e.keepsSeed = e.Seed == nil && flags["seed"] != ""
 	for name, field := range map[string]*many{
 		"target": &e.Target, "fleet": &e.Fleet, "workload": &e.Workload, "nemesis": &e.Nemesis, "seed": &e.Seed,
 	} {

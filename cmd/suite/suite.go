@@ -37,6 +37,8 @@ type Cell struct {
 	Entry string
 	// Reproducer is the path of its entry's reproducer, if that has one.
 	Reproducer string
+	// KeepsSeed says that Seed is the reproducer's own. It may choose the faults, so a suite's --seed does not change it.
+	KeepsSeed bool
 
 	// varies says for which of its [Cell.parts] a named entry has several values.
 	varies [4]bool
@@ -152,6 +154,8 @@ type entry struct {
 	// forbids them all. With any value but "valid", the flag "known-bugs" defaults to "fail", unless a bug is planted.
 	// An expectation that the run cannot meet, for example for want of the checker, is an error.
 	Expect reports.Expectation `yaml:"expect"`
+
+	keepsSeed bool // see [Cell.KeepsSeed]
 }
 
 // Rules validate the parts of a suite: each flag, each test case, and each expectation.
@@ -341,7 +345,7 @@ func (e entry) cells(
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
 						cells = append(cells, Cell{
-							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, varies,
+							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, e.keepsSeed, varies,
 						})
 					}
 				}
