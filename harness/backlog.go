@@ -25,7 +25,8 @@ type backlog struct {
 	members []string
 	reign   observe.Reign
 	// began is the start of the wait. Work that falls due later is left to the next probe.
-	began time.Time
+	began   time.Time
+	catchUp *observe.CatchUp
 }
 
 // awaitBacklog waits until the leader of some healthy members has no overdue work, and returns what it has not finished
@@ -46,18 +47,26 @@ func (p *loadPhase) awaitBacklog(
 		patience += history.LeaseOver(w.Lease())
 	}
 
-	b := backlog{loadPhase: p, members: members, reign: reign, began: time.Now()}
+	b := backlog{loadPhase: p, members: members, reign: reign, began: time.Now(), catchUp: observe.NewCatchUp(patience)}
+	lastBehind := b.began
 	for {
 		overdue, seen := b.oldest(ctx)
 		if overdue == nil || ctx.Err() != nil || !b.sameLeader() || !undisturbed() {
 			return nil
 		}
-		if seen.Sub(b.began) >= patience {
+
+		// Other work may have to wait for a member, so its time begins when that has caught up.
+		since := lastBehind
+		if overdue.Work == history.CatchUpWork || overdue.Advancing {
+			since = b.began
+			lastBehind = seen
+		}
+		if seen.Sub(since) >= patience {
 			overdue.Leader = reign.Leader
-			overdue.For = seen.Sub(b.began)
+			overdue.For = seen.Sub(since)
 			return overdue
 		}
-		if time.Since(b.began) > 2*patience { // the clients have stopped asking for it
+		if time.Since(since) > 2*patience { // the clients have stopped asking for it
 			return nil
 		}
 		wait.Sleep(ctx, backlogPoll)
@@ -72,22 +81,45 @@ func (b backlog) sameLeader() bool {
 // oldest returns some overdue work, or nil, and the last time at which it was seen to be unfinished. Each kind may
 // depend on the kinds before it.
 func (b backlog) oldest(ctx context.Context) (overdue *history.Unfinished, seen time.Time) {
-	cluster, observer := b.faults.Cluster, b.faults.Observer
-	for _, node := range b.members {
-		if applied, behind := observer.Behind(node, b.reign.Applied); behind {
-			why := fmt.Sprintf("it has applied index %d of %d", applied, b.reign.Applied)
-			return &history.Unfinished{Work: history.CatchUpWork, Node: node, Why: why}, time.Now()
-		}
+	if behind := b.memberBehind(); behind != nil {
+		return behind, time.Now()
 	}
 
 	// A server may refuse a new member while others are away, and a client may be connected to one of those. A fault may
 	// also keep away the new member itself.
+	cluster := b.faults.Cluster
 	away := lists.Without(cluster.Nodes(), slices.Concat(b.members, cluster.Replaced())...)
 	if len(away) > 0 || len(b.faults.Ledger.Names()) > 0 {
 		return nil, seen
 	}
+	for _, node := range cluster.Replaced() { // the attempt below may outlast the wait
+		b.see(node)
+	}
 	if node, err := cluster.ResumeReplacement(ctx); err != nil {
-		return &history.Unfinished{Work: history.ReplacementWork, Node: node, Why: err.Error()}, time.Now()
+		// A server gives no vote to a new member that is behind. One that keeps up with the load is not slow.
+		applied, _ := b.see(node)
+		slow := applied < b.reign.Applied && b.catchUp.Advancing(node)
+		return &history.Unfinished{Work: history.ReplacementWork, Node: node, Advancing: slow, Why: err.Error()}, time.Now()
 	}
 	return b.clients.Overdue(b.reign.Since, b.began)
+}
+
+// memberBehind describes a member that lacks some of what the leader had applied, or returns nil. It prefers a stuck
+// member to a slow one.
+func (b backlog) memberBehind() (worst *history.Unfinished) {
+	for _, node := range b.members {
+		applied, behind := b.see(node)
+		if behind && (worst == nil || worst.Advancing) {
+			why := fmt.Sprintf("it has applied index %d of %d", applied, b.reign.Applied)
+			worst = &history.Unfinished{Work: history.CatchUpWork, Node: node, Advancing: b.catchUp.Advancing(node), Why: why}
+		}
+	}
+	return worst
+}
+
+// see notes how far a node has come, and reports whether it is a voter that is behind.
+func (b backlog) see(node string) (applied uint64, behind bool) {
+	applied, behind = b.faults.Observer.Behind(node, b.reign.Applied)
+	b.catchUp.See(node, applied)
+	return applied, behind
 }

@@ -100,6 +100,74 @@ func TestAProbeAwaitsTheBacklog(t *testing.T) {
 	}
 }
 
+// creeping is a fake with a log. From the third second on, some of its members apply one entry a second, each for its
+// own time, and then none.
+type creeping struct {
+	replicating
+	lasts map[string]time.Duration
+}
+
+func (c creeping) Status(ctx context.Context, n node.Node) (history.Status, error) {
+	s, err := c.Fake.Status(ctx, n)
+	lasts, creeps := c.lasts[n.Name()]
+	if since := time.Since(c.from); creeps && since >= 0 {
+		s.Applied = uint64(min(since, lasts) / time.Second)
+	}
+	return s, err
+}
+
+// The probe at the end of the load waits from second 5 to second 15, and the first leader's turn for 10 s more.
+func TestASlowMemberIsNotCalledStuck(t *testing.T) {
+	const s, forEver = time.Second, time.Hour
+	type members = map[string]time.Duration
+	for name, tt := range map[string]struct {
+		lasts                   members
+		slowInProbe, slowInTurn bool
+		verdict                 checking.Verdict
+		why                     string
+	}{
+		"slow":                  {members{"n3": forEver}, true, true, checking.Unknown, "may only be slow"},
+		"two are slow":          {members{"n2": forEver, "n3": forEver}, true, true, checking.Unknown, "may only be slow"},
+		"stops in the probe":    {members{"n3": 6 * s}, false, false, checking.Invalid, "n3 did not catch up"},
+		"stops after the probe": {members{"n3": 13 * s}, true, false, checking.Invalid, "n3 did not catch up"},
+		"slow before stuck":     {members{"n2": forEver, "n3": 0}, false, false, checking.Invalid, "n3 did not catch up"},
+		"stuck before slow":     {members{"n2": 0, "n3": forEver}, false, false, checking.Invalid, "n2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				adjust := func(test *harness.Test, w wedging) { test.Target = creeping{replicating{wedging: w}, tt.lasts} }
+				h, r := runWedging(t, wedging{}, "none", func(o *testOptions) { o.adjust = adjust })
+
+				require.Equal(t, tt.verdict, r.Verdict, r.Why)
+				require.Contains(t, r.Why, tt.why)
+				if tt.verdict == checking.Unknown {
+					require.Equal(t, checking.TestedTooLittle, r.Reason)
+				}
+				require.Equal(t, tt.slowInProbe, h.Notes().Probes[0].What.Unfinished.Advancing)
+				if turns := h.Notes().Leaderships; tt.slowInProbe {
+					require.Len(t, turns, 1)
+					require.Equal(t, tt.slowInTurn, turns[0].What.Advancing)
+				}
+			})
+		})
+	}
+}
+
+// The probe waits from second 5. The member is behind until second 12, and the lease has 10 s from then.
+func TestOtherWorkHasItsTimeAfterAMemberCaughtUp(t *testing.T) {
+	const s = time.Second
+	for leaseUntil, want := range map[time.Duration]checking.Verdict{21 * s: checking.Valid, 23 * s: checking.Invalid} {
+		synctest.Test(t, func(t *testing.T) {
+			adjust := func(test *harness.Test, w wedging) {
+				test.Target = replicating{wedging: w, lag: 9 * s}
+				test.Workload = owing{test.Workload, history.ExpiryWork, time.Now().Add(leaseUntil)}
+			}
+			_, r := runWedging(t, wedging{}, "none", func(o *testOptions) { o.adjust = adjust })
+			require.Equal(t, want, r.Verdict, r.Why)
+		})
+	}
+}
+
 // handingOver is a fake whose first leader hands over at some time.
 type handingOver struct {
 	replicating
@@ -178,6 +246,48 @@ func TestAProbeCompletesAReplacement(t *testing.T) {
 				}
 				require.Equal(t, checking.Invalid, r.Verdict, r.Why)
 				require.Equal(t, "recovery/no-recovery/"+history.ReplacementWork, r.Findings[0].Signature)
+			})
+		})
+	}
+}
+
+// withholding is a fake that gives no new member its vote until some time.
+type withholding struct {
+	creeping
+	until time.Time
+}
+
+func (w withholding) PromoteMember(ctx context.Context, asked node.Node, m node.Member) error {
+	if time.Now().Before(w.until) {
+		return refuse(ctx)
+	}
+	return w.Fake.PromoteMember(ctx, asked, m)
+}
+
+func TestASlowNewMemberIsNotCalledStuck(t *testing.T) {
+	n2 := []string{"n2"}
+	replace := &fault.Fault{Family: "replace", Nodes: n2, Deeds: []fault.Action{{Kind: "replace", Nodes: n2}}}
+	for name, tt := range map[string]struct {
+		creeps  map[string]time.Duration
+		verdict checking.Verdict
+	}{
+		"it is slow":  {map[string]time.Duration{"n2": time.Hour}, checking.Unknown},
+		"it is stuck": {map[string]time.Duration{"n2": 0}, checking.Invalid},
+		"it keeps up": {nil, checking.Invalid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h, r := runWedging(t, wedging{}, "none", func(o *testOptions) {
+					o.timeLimit = 45 * time.Second
+					o.director = inTurn(fault.Move{Start: replace}, fault.Move{Heal: []int{0}}, fault.Move{Probe: node.Names(5)})
+					o.adjust = func(test *harness.Test, w wedging) {
+						test.Target = withholding{creeping{replicating{wedging: w}, tt.creeps}, time.Now().Add(30 * time.Second)}
+					}
+				})
+
+				require.Equal(t, history.ReplacementWork, h.Notes().Probes[0].What.Unfinished.Work)
+				require.Equal(t, tt.verdict, r.Verdict, r.Why)
+				require.Contains(t, r.Why, "the replacement of n2 did not complete")
 			})
 		})
 	}

@@ -51,16 +51,20 @@ func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed fun
 		awaitWaiters(ctx)
 	}
 
-	stuck := failed && len(members) == size
+	endsLoad := failed && len(members) == size
 	result.Took = time.Since(began)
-	result.EndedLoad = stuck && time.Since(env.Ledger.Began) < t.TimeLimit
+	result.EndedLoad = endsLoad && time.Since(env.Ledger.Began) < t.TimeLimit
 	env.Record.Note(history.FProbe, observe.Encode(result))
-	if !failed {
-		return
+
+	// A slow member gets no further faults either, but the checks after the load may yet find it stuck.
+	onlySlow := result.Unfinished != nil && result.Unfinished.Advancing
+	if failed && !onlySlow {
+		env.Observer.RecordLiveHang(ctx, env.Cluster, members, t.Dir)
+		if endsLoad {
+			p.status.stuck.Store(true)
+		}
 	}
-	env.Observer.RecordLiveHang(ctx, env.Cluster, members, t.Dir)
-	if stuck {
-		p.status.stuck.Store(true)
+	if endsLoad {
 		env.EndLoad()
 	}
 }

@@ -32,6 +32,9 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 			continue
 		}
 		why += fmt.Sprintf(": after %s with no partition and all members up, %s", prose.Seconds(l.Took), prose.Quote(l.Why))
+		if l.Advancing {
+			return checking.Unknownf("%s, but %s", why, stillAdvancing).Because(checking.TestedTooLittle)
+		}
 		nodes := append(slices.Clone(l.Behind), turn.Node)
 		if doubt := leadershipExcuse(h, turn, nodes); doubt != "" {
 			return checking.Unknownf("%s, but %s", why, doubt).Because(checkutil.OutageReason(h))

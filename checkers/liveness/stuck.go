@@ -24,6 +24,8 @@ type stall struct {
 	doubt        string
 	// slow says that the members may have answered after the clients' timeout. A probe waits longer, and so decides.
 	slow bool
+	// catchingUp says that the wait ended while a member was still catching up.
+	catchingUp bool
 }
 
 // stallJudge looks for the stalls of one run.
@@ -69,9 +71,13 @@ func judgeStalls(h *history.History, recovered checking.Result) checking.Result 
 		return j.naming(recovered, stalls)
 	}
 	first := stalls[0]
+	reason := checking.TestedTooLittle
+	if slices.ContainsFunc(stalls, func(s stall) bool { return !s.catchingUp }) {
+		reason = checkutil.OutageReason(h)
+	}
 	return recovered.Tally.WithUndecided(len(stalls)).
 		Unknownf("%s%s; but %s", first.why, j.blockedAt(first.nodes), prose.Printable(first.doubt)).
-		Because(checkutil.OutageReason(h))
+		Because(reason)
 }
 
 func (s stall) violation() checking.Result {

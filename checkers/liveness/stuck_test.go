@@ -308,6 +308,10 @@ func TestUnfinishedWork(t *testing.T) {
 		})
 	}
 	behind := probe(history.CatchUpWork, "n2", bound)
+	slow := note(32, history.FProbe, "", history.Probe{
+		Members: checktest.NodesUnderTest, Took: 12 * time.Second,
+		Unfinished: &history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: bound, Advancing: true},
+	})
 	elected := func(second int) []history.Event {
 		return []history.Event{note(second, history.FClaim, "n3", history.Claim{Term: 2, Source: "log"})}
 	}
@@ -319,6 +323,7 @@ func TestUnfinishedWork(t *testing.T) {
 		detail  string
 	}{
 		"a member is behind":  {behind, nil, checking.Invalid, "n2 did not catch up"},
+		"a member is slow":    {slow, nil, checking.Unknown, "may only be slow"},
 		"a replacement":       {probe(history.ReplacementWork, "n2", bound), nil, checking.Invalid, "replacement of n2"},
 		"a lease":             {probe(history.ExpiryWork, "", bound), nil, checking.Invalid, "a lease did not expire"},
 		"a lock":              {probe(history.LockWork, "", bound), nil, checking.Invalid, "a free lock was not granted"},

@@ -11,6 +11,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
+// stillAdvancing says why a member that is behind at the end of a wait is no violation.
+const stillAdvancing = "it was still applying entries, so it may only be slow: raise --recover-timeout"
+
 // unfinishedWork returns a stall for each probe whose members answered, but whose leader left some work undone.
 func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 	for _, p := range j.notes.Probes {
@@ -40,6 +43,9 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 			s.doubt = "the history does not show that these members were free of faults"
 		case elected:
 			s.doubt = "there was an election meanwhile"
+		case u.Advancing:
+			s.doubt = stillAdvancing
+			s.catchingUp = true
 		default:
 			// A member that forwards calls or answers stale reads may still lack the CPU time to catch up.
 			s.doubt = j.doubt(s.nodes, during, nil)

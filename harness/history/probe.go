@@ -44,6 +44,8 @@ type Unfinished struct {
 	Leader string `json:"leader"` // the leader
 	// Node is the member that is behind, or is being replaced.
 	Node string `json:"node,omitempty"`
+	// Advancing says that Node was behind, but still applying entries when the wait ended.
+	Advancing bool `json:"advancing,omitempty"`
 	// For is the time from when the probe began to wait until the work was last seen to be unfinished.
 	For time.Duration `json:"for_ns"`
 	Why string        `json:"why"` // what was seen then

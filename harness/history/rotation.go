@@ -18,6 +18,8 @@ type Leadership struct {
 	Wrote bool `json:"wrote"`
 	// Behind are the members that did not apply that write.
 	Behind []string `json:"behind,omitempty"`
+	// Advancing says that each of them was still applying entries when the wait ended.
+	Advancing bool `json:"advancing,omitempty"`
 	// CPUWait is as in [Recovery], for the time of this turn.
 	CPUWait *float64 `json:"cpu_wait,omitempty"`
 	// Why is the last error of the step that failed.

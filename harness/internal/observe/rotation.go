@@ -102,12 +102,17 @@ func (r *rotation) turn(ctx context.Context, name string, patience time.Duration
 		applied, err = r.write(ctx, name)
 		return err
 	})
-	if l.Wrote {
-		step(func(ctx context.Context) (err error) {
-			l.Behind, err = r.behind(ctx, applied)
-			return err
-		})
+	if !l.Wrote {
+		return l
 	}
+
+	catchUp := NewCatchUp(patience)
+	step(func(ctx context.Context) (err error) {
+		l.Behind, err = r.behind(ctx, applied, catchUp)
+		return err
+	})
+	stuck := func(name string) bool { return !catchUp.Advancing(name) }
+	l.Advancing = len(l.Behind) > 0 && !slices.ContainsFunc(l.Behind, stuck)
 	return l
 }
 
@@ -173,9 +178,12 @@ func (r *rotation) write(ctx context.Context, name string) (applied uint64, err 
 }
 
 // behind returns the members that have not applied an index or do not answer, and an error if there are any.
-func (r *rotation) behind(ctx context.Context, index uint64) (names []string, err error) {
+func (r *rotation) behind(ctx context.Context, index uint64, catchUp *CatchUp) (names []string, err error) {
 	members := r.cluster.Members()
 	statuses, err := r.cluster.Statuses(ctx, members)
+	for name, s := range statuses {
+		catchUp.See(name, s.Applied)
+	}
 	names = lists.Filter(members, func(name string) bool { s, ok := statuses[name]; return !ok || s.Applied < index })
 	if err == nil && len(names) > 0 {
 		err = fmt.Errorf("%s has applied index %d of %d", names[0], statuses[names[0]].Applied, index)
