@@ -102,6 +102,7 @@ func (w *leases) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	}
 	phase := uint64(t.Elapsed/w.ttl) + held
 	switch kept := held%3 > 0 && phase%cycleTTLs < cycleTTLs/2; {
+	case w.states.awaited(key): // a renewal or a revocation would end a lease that the leader has forgotten
 	case chance < 12 && held%3 == 2 && !kept:
 		return workload.Call{F: revoke, Key: key, Value: number(held)}
 	case chance < 15 && kept:

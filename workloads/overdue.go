@@ -28,6 +28,8 @@ type keyState struct {
 	used  time.Time
 	// taken is the last time at which the key was certainly not released.
 	taken time.Time
+	// awaited says that a probe has found the key overdue since it was last seen released.
+	awaited bool
 }
 
 func (s *keyStates) update(key string, change func(*keyState)) {
@@ -52,12 +54,22 @@ func (s *keyStates) overdue(leaderSince, asOf time.Time, lasts time.Duration) (k
 		if leaderSince.After(k.used) {
 			due = leaderSince.Add(lasts)
 		}
-		if k.users == 0 && due.Before(asOf) && due.Before(k.taken) && k.taken.After(state.taken) {
+		late := k.users == 0 && due.Before(asOf) && due.Before(k.taken)
+		k.awaited = k.awaited || late
+		if late && k.taken.After(state.taken) {
 			key = name
 			state = *k
 		}
 	}
 	return key, state
+}
+
+// awaited reports whether a probe waits, or has waited, for the release of a key.
+func (s *keyStates) awaited(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	k := s.keys[key]
+	return k != nil && k.awaited
 }
 
 // renewing notes the start of a grant or a keep-alive, and returns the function that notes its end.
@@ -77,6 +89,7 @@ func (w *leases) renewing(key string) (ended func(error)) {
 func (w *leases) saw(key string, began time.Time, exists bool) {
 	w.states.update(key, func(k *keyState) {
 		if !exists {
+			k.awaited = false
 			k.used = time.Now() // a later lease has its whole time, even if its grant was delayed
 		} else if began.After(k.taken) {
 			k.taken = began

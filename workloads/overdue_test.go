@@ -1,7 +1,9 @@
 package workloads
 
 import (
+	"encoding/json"
 	"errors"
+	"math/rand/v2"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,6 +61,39 @@ func TestOverdueLeases(t *testing.T) {
 }
 
 // A client acquires a lock, and another then asks for it. Clients wait for 6 s.
+func TestClientsLeaveAnOverdueLeaseAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, start := &leases{keys: 1, ttl: 2 * time.Second}, time.Now()
+		call := func(store leaser, f string) {
+			_, err := w.Invoke(t.Context(), store, workload.Call{F: f, Key: "lease-1", Value: number(5)})
+			require.NoError(t, err)
+		}
+		r := rand.New(rand.NewPCG(1, 1))
+		seen := func(string) (json.RawMessage, bool) { return number(5), true }
+		chosen := func() map[string]bool {
+			kinds := map[string]bool{}
+			for i := range 1200 { // a whole period
+				kinds[w.Next(r, workload.Turn{Elapsed: time.Duration(i) * 10 * time.Millisecond, Seen: seen}).F] = true
+			}
+			return kinds
+		}
+		all := map[string]bool{read: true, keepAlive: true, revoke: true}
+		held := leaser{value: new("5")}
+
+		call(held, grant)
+		time.Sleep(5 * time.Second)
+		call(held, read)
+		require.Equal(t, all, chosen(), "no probe waits for it")
+
+		work, _ := w.Overdue(start, time.Now())
+		require.NotNil(t, work)
+		require.Equal(t, map[string]bool{read: true}, chosen())
+
+		call(leaser{}, read)
+		require.Equal(t, all, chosen(), "it has expired, so this is a later lease")
+	})
+}
+
 func TestOverdueLocks(t *testing.T) {
 	const patience = 6 * time.Second
 	timeout := errors.New("the holder does not answer")
