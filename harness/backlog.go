@@ -25,8 +25,8 @@ type backlog struct {
 	members []string
 	reign   observe.Reign
 	// began is the start of the wait. Work that falls due later is left to the next probe.
-	began   time.Time
-	catchUp *observe.CatchUp
+	began    time.Time
+	patience time.Duration
 }
 
 // awaitBacklog waits until the leader of some healthy members has no overdue work, and returns what it has not finished
@@ -47,7 +47,7 @@ func (p *loadPhase) awaitBacklog(
 		patience += history.LeaseOver(w.Lease())
 	}
 
-	b := backlog{loadPhase: p, members: members, reign: reign, began: time.Now(), catchUp: observe.NewCatchUp(patience)}
+	b := backlog{loadPhase: p, members: members, reign: reign, began: time.Now(), patience: patience}
 	lastBehind := b.began
 	for {
 		overdue, seen := b.oldest(ctx)
@@ -92,13 +92,9 @@ func (b backlog) oldest(ctx context.Context) (overdue *history.Unfinished, seen 
 	if len(away) > 0 || len(b.faults.Ledger.Names()) > 0 {
 		return nil, seen
 	}
-	for _, node := range cluster.Replaced() { // the attempt below may outlast the wait
-		b.see(node)
-	}
 	if node, err := cluster.ResumeReplacement(ctx); err != nil {
 		// A server gives no vote to a new member that is behind. One that keeps up with the load is not slow.
-		applied, _ := b.see(node)
-		slow := applied < b.reign.Applied && b.catchUp.Advancing(node)
+		slow := b.catchingUp(node)
 		return &history.Unfinished{Work: history.ReplacementWork, Node: node, Advancing: slow, Why: err.Error()}, time.Now()
 	}
 	return b.clients.Overdue(b.reign.Since, b.began)
@@ -108,18 +104,15 @@ func (b backlog) oldest(ctx context.Context) (overdue *history.Unfinished, seen 
 // member to a slow one.
 func (b backlog) memberBehind() (worst *history.Unfinished) {
 	for _, node := range b.members {
-		applied, behind := b.see(node)
+		applied, behind := b.faults.Observer.Behind(node, b.reign.Applied)
 		if behind && (worst == nil || worst.Advancing) {
 			why := fmt.Sprintf("it has applied index %d of %d", applied, b.reign.Applied)
-			worst = &history.Unfinished{Work: history.CatchUpWork, Node: node, Advancing: b.catchUp.Advancing(node), Why: why}
+			worst = &history.Unfinished{Work: history.CatchUpWork, Node: node, Advancing: b.catchingUp(node), Why: why}
 		}
 	}
 	return worst
 }
 
-// see notes how far a node has come, and reports whether it is a voter that is behind.
-func (b backlog) see(node string) (applied uint64, behind bool) {
-	applied, behind = b.faults.Observer.Behind(node, b.reign.Applied)
-	b.catchUp.See(node, applied)
-	return applied, behind
+func (b backlog) catchingUp(node string) bool {
+	return b.faults.Observer.CatchingUp(node, b.reign.Applied, b.patience)
 }

@@ -100,8 +100,8 @@ func TestAProbeAwaitsTheBacklog(t *testing.T) {
 	}
 }
 
-// creeping is a fake with a log. From the third second on, some of its members apply one entry a second, each for its
-// own time, and then none.
+// creeping is a fake with a log. Some of its members apply only one entry a second, from the third second on and each
+// for its own time.
 type creeping struct {
 	replicating
 	lasts map[string]time.Duration
@@ -110,7 +110,7 @@ type creeping struct {
 func (c creeping) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := c.Fake.Status(ctx, n)
 	lasts, creeps := c.lasts[n.Name()]
-	if since := time.Since(c.from); creeps && since >= 0 {
+	if since := max(0, time.Since(c.from)); creeps {
 		s.Applied = uint64(min(since, lasts) / time.Second)
 	}
 	return s, err
@@ -291,4 +291,63 @@ func TestASlowNewMemberIsNotCalledStuck(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The heal gives up after 12 s, a probe after 24 s, and the end of the run half a minute later.
+func TestANewMemberThatNeverGetsItsVote(t *testing.T) {
+	n2 := []string{"n2"}
+	replace := &fault.Fault{Family: "replace", Nodes: n2, Deeds: []fault.Action{{Kind: "replace", Nodes: n2}}}
+	for name, tt := range map[string]struct {
+		creeps      map[string]time.Duration
+		slowInProbe bool
+		verdict     checking.Verdict
+	}{
+		"it is slow":               {map[string]time.Duration{"n2": time.Hour}, true, checking.Unknown},
+		"it stops in the probe":    {map[string]time.Duration{"n2": 14 * time.Second}, false, checking.Invalid},
+		"it stops after the probe": {map[string]time.Duration{"n2": 30 * time.Second}, true, checking.Invalid},
+		"it keeps up":              {nil, false, checking.Invalid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h, r := runWedging(t, wedging{}, "none", func(o *testOptions) {
+					o.timeLimit = 45 * time.Second
+					o.director = inTurn(fault.Move{Start: replace}, fault.Move{Heal: []int{0}}, fault.Move{Probe: node.Names(5)})
+					o.adjust = func(test *harness.Test, w wedging) {
+						test.Target = withholding{creeping{replicating{wedging: w}, tt.creeps}, time.Now().Add(time.Hour)}
+					}
+				})
+
+				require.Equal(t, tt.slowInProbe, h.Notes().Probes[0].What.Unfinished.Advancing)
+				require.False(t, h.Notes().Recovery.Served)
+				require.Equal(t, tt.verdict, r.Verdict, r.Why)
+			})
+		})
+	}
+}
+
+// clinging is a fake whose leader never hands over.
+type clinging struct{ creeping }
+
+func (clinging) MoveLeaderTo(ctx context.Context, _ node.Node, _ node.Member) error {
+	return refuse(ctx)
+}
+
+func (c clinging) Status(ctx context.Context, n node.Node) (history.Status, error) {
+	if afterProbe := time.Since(c.from) > 14*time.Second; afterProbe {
+		return c.Fake.Status(ctx, n)
+	}
+	return c.creeping.Status(ctx, n)
+}
+
+// A search forgives a slow member, but not one that cannot become the leader.
+func TestASlowMemberHidesNoFailedTransfer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		adjust := func(test *harness.Test, w wedging) {
+			test.Target = clinging{creeping{replicating{wedging: w}, map[string]time.Duration{"n3": time.Hour}}}
+		}
+		h, r := runWedging(t, wedging{}, "none", func(o *testOptions) { o.adjust = adjust })
+
+		require.True(t, h.Notes().Probes[0].What.Unfinished.Advancing)
+		require.Contains(t, r.Why, "which it did not become")
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -160,7 +161,8 @@ func (r *runner) awaitRecovery(ctx context.Context, cpuWait func() *float64) (se
 	case notServing == nil:
 		r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Served: true, CPUWait: cpuWait()}))
 	case !hurried && ctx.Err() == nil: // otherwise the cluster did not get its full time
-		r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Why: notServing.Error(), CPUWait: cpuWait()}))
+		failed := history.Recovery{Why: notServing.Error(), Advancing: r.slowNewMember, CPUWait: cpuWait()}
+		r.record.Note(history.FRecovery, observe.Encode(failed))
 	}
 	return notServing == nil, nil
 }
@@ -185,10 +187,18 @@ func (r *runner) superviseUntilServing(ctx context.Context) error {
 	}
 }
 
+// revive restarts the nodes that are down, and completes the replacement of a member.
 func (r *runner) revive(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(streams.HealTimeout, r.test.RecoverTimeout))
+	patience := max(streams.HealTimeout, r.test.RecoverTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 	defer cancel()
-	return r.cluster.Revive(ctx)
+
+	applied := r.observer.HighestApplied()
+	err := r.cluster.Revive(ctx)
+	r.slowNewMember = slices.ContainsFunc(r.cluster.Replaced(), func(node string) bool {
+		return r.observer.CatchingUp(node, applied, patience)
+	})
+	return err
 }
 
 // finalReads lets the clients make their last calls, which look for lost data. served says that the cluster has

@@ -78,6 +78,8 @@ type runner struct {
 	callbacks, polls, tap tasks
 	// interfered records the first interference.
 	interfered sync.Once
+	// slowNewMember says that a new member was still catching up when the last wait for its vote ended.
+	slowNewMember bool
 }
 
 // tasks are the functions that stop some goroutines. Each may be called more than once.

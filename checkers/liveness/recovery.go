@@ -96,7 +96,9 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 		r = judgeStalls(h, r)
 	}
 	if recovered && r.Verdict != checking.Invalid {
-		if turns := judgeLeaderships(h, r); turns.Verdict == checking.Invalid || r.Verdict == checking.Valid {
+		turns := judgeLeaderships(h, r)
+		moreSerious := r.Reason == checking.TestedTooLittle && turns.Reason != r.Reason
+		if turns.Verdict == checking.Invalid || r.Verdict == checking.Valid || moreSerious {
 			r = turns
 		}
 	}
@@ -184,6 +186,9 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	case !served && gaveUp-whole < bound:
 		return checking.Unknownf("the run ended %s after the last heal, before the recovery timeout",
 			prose.Seconds(gaveUp-whole)).Because(checkutil.OutageReason(h))
+	case !served && notes.Recovery.Advancing:
+		return checking.Unknownf("a new member got no vote in time (%s), but %s", prose.Quote(notes.Recovery.Why),
+			stillAdvancing).Because(checkutil.OutageReason(h))
 	case !served:
 		return dead(
 			"the cluster does not recover: %s after the last heal (%s), with no partition and all members up, %s "+

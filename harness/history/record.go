@@ -240,6 +240,8 @@ type Recovery struct {
 	Served bool `json:"served"` // true if it did
 	// Why says what was still wrong at the end, if it did not serve.
 	Why string `json:"why,omitempty"`
+	// Advancing says that a new member had no vote, but was still catching up when the wait for that ended.
+	Advancing bool `json:"advancing,omitempty"`
 	// CPUWait is the fraction of the time since the last heal that a node's threads spent waiting for a processor. It
 	// is the maximum over all nodes, capped at 1, or nil if it was not measured.
 	CPUWait *float64 `json:"cpu_wait,omitempty"`

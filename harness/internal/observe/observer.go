@@ -58,6 +58,7 @@ type observedNode struct {
 	alarms  processAlarms
 	gaps    []history.Gap // those that were recorded
 	alias   string
+	catchUp catchUp // of its current process
 	// progress is the last note of its progress as a leader.
 	progress struct {
 		applied uint64
@@ -146,6 +147,7 @@ func (o *Observer) status(node string, s history.Status) {
 		}
 		last, first := n.last, n.lastSeen.IsZero()
 		n.last, n.current, n.lastSeen = s, &s, time.Now()
+		n.catchUp = n.catchUp.seeing(s.Applied)
 		progresses := s.Role == "leader" && s.Applied > n.progress.applied && time.Since(n.progress.at) >= progressPeriod
 		switch {
 		case first || last.Role != s.Role || last.Term != s.Term || last.Leader != s.Leader:
@@ -246,6 +248,7 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 		o.silent(node)
 		o.expectReload(node, nil)
 		o.forgetProcess(node)
+		o.update(node, func(n *observedNode) { n.catchUp = catchUp{} })
 	}
 	missed := func(gap history.Gap) { o.gap(node, gap) }
 	return &nodelog.Tap{Writer: w, OnReset: restarting, OnGap: missed, OnLine: func(line []byte) {

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"io"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 )
 
@@ -45,6 +47,23 @@ func TestALeadersProgressIsRecordedWhileWritesFail(t *testing.T) {
 				time.Sleep(progressPeriod / 4)
 			}
 			require.Len(t, h.Notes().Statuses, want)
+		})
+	}
+}
+
+func TestOnlyANewProcessMayStartOver(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			record, _ := recording(t)
+			o := NewObserver(nil, record, NewEvents(), &panics.Guard{})
+			o.status("n1", history.Status{Applied: 500})
+			if restarts {
+				o.Tap("n1", io.Discard).(*nodelog.Tap).Reset()
+			}
+			o.status("n1", history.Status{Applied: 1})
+			o.status("n1", history.Status{Applied: 2})
+
+			require.Equal(t, restarts, o.CatchingUp("n1", 600, time.Minute))
 		})
 	}
 }

@@ -106,12 +106,12 @@ func (r *rotation) turn(ctx context.Context, name string, patience time.Duration
 		return l
 	}
 
-	catchUp := NewCatchUp(patience)
+	progress := map[string]catchUp{} // the observer's polls have ended
 	step(func(ctx context.Context) (err error) {
-		l.Behind, err = r.behind(ctx, applied, catchUp)
+		l.Behind, err = r.behind(ctx, applied, progress)
 		return err
 	})
-	stuck := func(name string) bool { return !catchUp.Advancing(name) }
+	stuck := func(name string) bool { return !progress[name].advancing(patience) }
 	l.Advancing = len(l.Behind) > 0 && !slices.ContainsFunc(l.Behind, stuck)
 	return l
 }
@@ -178,11 +178,11 @@ func (r *rotation) write(ctx context.Context, name string) (applied uint64, err 
 }
 
 // behind returns the members that have not applied an index or do not answer, and an error if there are any.
-func (r *rotation) behind(ctx context.Context, index uint64, catchUp *CatchUp) (names []string, err error) {
+func (r *rotation) behind(ctx context.Context, index uint64, progress map[string]catchUp) (names []string, err error) {
 	members := r.cluster.Members()
 	statuses, err := r.cluster.Statuses(ctx, members)
 	for name, s := range statuses {
-		catchUp.See(name, s.Applied)
+		progress[name] = progress[name].seeing(s.Applied)
 	}
 	names = lists.Filter(members, func(name string) bool { s, ok := statuses[name]; return !ok || s.Applied < index })
 	if err == nil && len(names) > 0 {
