@@ -511,6 +511,26 @@ func TestARepeatNeedsTheFaultsOfItsExample(t *testing.T) {
 	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
 }
 
+// Release e9c5298d did not record what an example had, and its seed may give other faults today.
+func TestARepeatNeedsTheFaultsInAnOldExamplesHistory(t *testing.T) {
+	const stored = "../compat/testdata/releases/8b19a79/run/register-invalid"
+	n := newNightly(t)
+	found := n.night(bugA, bugA, bugA, bugA, bugA).Tracked[0]
+	example := filepath.Join(n.path, evidenceOf(found.Sources[0].Example))
+	require.NoError(t, os.RemoveAll(example))
+	require.NoError(t, os.CopyFS(example, os.DirFS(stored)))
+
+	path := filepath.Join(n.path, File)
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(string(text), `"had"`, `"unknown"`)), 0o644))
+
+	n.repeat = &valid
+	result := n.night(valid)
+	require.Zero(t, result.Findings[0].CleanRepeats)
+	require.Contains(t, result.Findings[0].Blocked, "no confirmed fault partition")
+}
+
 func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
 	crash := func(signatures ...string) recordtest.Run {
 		return recordtest.Run{Signatures: signatures, Formerly: "log/a log/b"}

@@ -152,7 +152,7 @@ func (r *Repeater) take(ctx context.Context, d *record.Dir, t turn, deadline tim
 		return r.shrink(ctx, d, t, dir, run, toShrink)
 	case max(run.AtLeast, t.took) <= max(time.Until(deadline), r.Grace):
 		r.Grace = 0
-		if obstacle.Why, err = r.repeat(ctx, d, t, run); obstacle.Why == "" {
+		if obstacle.Why, err = r.repeat(ctx, d, t, dir, run); obstacle.Why == "" {
 			return err
 		}
 		obstacle.Cause = tracking.Unusable
@@ -190,8 +190,14 @@ func (r *Repeater) shrink(ctx context.Context, d *record.Dir, t turn, dir string
 }
 
 // repeat makes one repeat, whose directory stays only if it has shown something. refusal says why it was not made.
-func (r *Repeater) repeat(ctx context.Context, d *record.Dir, t turn, run Run) (refusal string, _ error) {
+func (r *Repeater) repeat(ctx context.Context, d *record.Dir, t turn, dir string, run Run) (refusal string, _ error) {
 	e := t.Example
+	if e.Had == nil {
+		// An earlier release did not record this, and its seed may give other faults today. If its run is lost too, the
+		// repeat needs a machine that rules out no fault.
+		e.Had, _ = reproducer.Conditions(dir, e.Signature)
+	}
+
 	tries := &Tries{Dir: d, Limit: run.AtMost, Attempt: record.Attempt{
 		Role: record.Repeat, Case: run.Case, Source: t.ID, Example: e.ID, Sought: []string{e.Signature},
 		ExampleHad: e.Had, Measured: e.Measured, Ignored: e.Ignored,

@@ -38,25 +38,46 @@ type Run struct {
 
 // Open reads the run in a directory, as [Of] does. It also takes a finding that the run's others have hidden.
 func Open(dir, signature string) (*Run, error) {
-	h, _, err := history.ReadDir(dir)
+	stored, err := readRun(dir)
 	if err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(filepath.Join(dir, reports.ResultsFile))
+	run, err := Of(dir, stored.History, stored.Results, signature)
 	if err != nil {
-		return nil, err
-	}
-	stored, err := checking.Decode[struct{ Results []checking.Result }](text)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", dir, err)
-	}
-	run, err := Of(dir, h, stored.Results, signature)
-	if err != nil {
-		if run, err = Of(dir, h, stored.Results, ""); err == nil {
+		if run, err = Of(dir, stored.History, stored.Results, ""); err == nil {
 			run.finding = checking.Finding{Signature: signature}
 		}
 	}
 	return run, err
+}
+
+// Conditions returns what the run in a directory had had when it showed a signature.
+func Conditions(dir, signature string) (*reports.Conditions, error) {
+	stored, err := readRun(dir)
+	if err != nil {
+		return nil, err
+	}
+	shown := history.Never // unless the stored results know that signature, and its time
+	if result, err := resultWith(stored.History, stored.Results, signature); err == nil {
+		shown = cmp.Or(result.Findings[0].At, shown)
+	}
+	return stored.Summarize().Had.Until(shown), nil
+}
+
+func readRun(dir string) (reports.Run, error) {
+	h, _, err := history.ReadDir(dir)
+	if err != nil {
+		return reports.Run{}, err
+	}
+	text, err := os.ReadFile(filepath.Join(dir, reports.ResultsFile))
+	if err != nil {
+		return reports.Run{}, err
+	}
+	stored, err := checking.Decode[struct{ Results []checking.Result }](text)
+	if err != nil {
+		return reports.Run{}, fmt.Errorf("%s: %w", dir, err)
+	}
+	return reports.Run{Dir: dir, History: h, Results: stored.Results}, nil
 }
 
 // Of returns a run for its finding with a signature or, if that is empty, for its earliest one. That is nearest to
