@@ -220,7 +220,7 @@ func (e Expectation) mismatch(s Summary) string {
 	case kind == finds && found == "":
 		return fmt.Sprintf("no finding has the signature %s: %s", strings.Join(wanted, " or "), s.Why)
 	case kind == lacks && found != "":
-		return fmt.Sprintf("a finding has the signature %s, which was not expected: %s", found, s.Why)
+		return fmt.Sprintf("a finding has the signature %s, which was not expected; the run's summary: %s", found, s.Why)
 	case kind == finds, kind == lacks && s.Verdict != checking.Unknown:
 		return ""
 	case !e.Violation() && s.Verdict == checking.Valid:
@@ -241,7 +241,7 @@ func (e Expectation) mismatch(s Summary) string {
 	}
 	for _, name := range s.Violated {
 		if !slices.Contains(wanted, name) && !slices.Contains(e.ignoresIn(s), name) {
-			return fmt.Sprintf("%s found a violation, which was not expected: %s", name, s.Why)
+			return fmt.Sprintf("%s found a violation, which was not expected; the run's summary: %s", name, s.Why)
 		}
 	}
 	return ""
