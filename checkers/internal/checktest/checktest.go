@@ -1,5 +1,4 @@
-// Package checktest builds histories and runs checkers, for the tests of the packages under checkers. Tests import it
-// with a dot, so that a history fits on a line of a table.
+// Package checktest builds histories and runs checkers, for the tests of the packages under checkers.
 package checktest
 
 import (

@@ -38,7 +38,7 @@ func (sums) Check(_ context.Context, h *history.History) checking.Result {
 		}
 		said, ok := c.Answer().Numeral()
 		if !ok {
-			return checking.Result{Verdict: checking.Unknown, Why: fmt.Sprintf("event %d: the sum is not a number", c.Index())}
+			return checking.Unknownf("event %d: the sum is not a number", c.Index())
 		}
 		n := int(said)
 		least, most := before(acknowledged, c.Begin()), before(asked, c.End())
@@ -49,10 +49,7 @@ func (sums) Check(_ context.Context, h *history.History) checking.Result {
 		checked++
 	}
 	if checked == 0 || len(acknowledged) == 0 {
-		return checking.Result{Verdict: checking.Unknown, Why: "no sum or no increment succeeded: a longer run may help"}
+		return checking.Unknownf("no sum or no increment succeeded: a longer run may help")
 	}
-	return checking.Result{
-		Verdict: checking.Valid,
-		Why:     fmt.Sprintf("%d sums have all of %d increments", checked, len(acknowledged)),
-	}
+	return checking.NewTally(checked, "sum", nil).Passf("%d sums have all of %d increments", checked, len(acknowledged))
 }
