@@ -18,3 +18,4 @@ runs:
   - reproducer: docs/examples/reproducers/consul-rate-handler-race.yaml
   - reproducer: docs/examples/reproducers/consul-regained-leadership.yaml
   - reproducer: docs/examples/reproducers/consul-retried-expiry.yaml
+  - reproducer: docs/examples/reproducers/consul-sealed-segment.yaml
