@@ -12,11 +12,11 @@ runs:
     flags: {profile: fixed, nodes: 3, time-limit: 25s}
 
   # The test can fail: each of these controls has a violation only because of its partition, and ends there.
-  # A leader that needs one follower keeps committing in a minority.
+  # A leader that needs one follower keeps committing in a minority. The states may diverge before a client notices.
   - target: raft
     workload: register
     nemesis: partition:halves@leader
-    flags: {bug: commit-by-two, profile: fixed, nodes: 5, fail-fast: true, time-limit: 2m}
+    flags: {bug: commit-by-two, profile: fixed, nodes: 5, fail-fast-on: linear, time-limit: 2m}
     expect: invalid:linear,state
   # A client that is cut off still writes after its lock has expired, and no fencing token stops it. It must hold the
   # lock for that long, so it has many writes.
