@@ -42,7 +42,13 @@ func (r Rate) rulesOut(clean int) bool {
 }
 
 // Needed returns how many clean tries rule out the finding. A single hit in 8 tries needs 152, and four need 8.
-func (r Rate) Needed() int { return sort.Search(mostClean, r.rulesOut) }
+func (r Rate) Needed() int {
+	enough := LeastClean // Luck takes a step for each clean try, so the search starts low
+	for enough < mostClean && !r.rulesOut(enough) {
+		enough *= 2
+	}
+	return sort.Search(min(enough, mostClean), r.rulesOut)
+}
 
 // A Verdict says whether a server has a bug.
 type Verdict string

@@ -348,3 +348,15 @@ func TestARunningClusterGetsNoMoreThanItHad(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "none", r.Nemesis)
 }
+
+func TestNeededCleanTries(t *testing.T) {
+	for _, tt := range []struct{ hits, tries, want int }{
+		{5, 5, LeastClean},
+		{4, 8, 8},
+		{1, 8, 152},
+		{1, 5000, 95_000},
+		{0, 8, mostClean},
+	} {
+		require.Equal(t, tt.want, Rate{Hits: tt.hits, Tries: tt.tries}.Needed(), "%d of %d", tt.hits, tt.tries)
+	}
+}
