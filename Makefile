@@ -19,12 +19,15 @@ export RAPID_SEED ?= 1
 # Packages that CI does not run under the race detector, which makes them up to ten times as slow: the command runs real
 # clusters, and the others spend their time in simulations, oracles and parsers. race-all includes them.
 SLOW_UNDER_RACE = cmd/cli cmd/internal/compat checkers/register checkers/replay checkers/serial checkers/internal/planting \
-	targets/raft targets/raft/sim targets/paxos/core nemesis/internal/scheduler targets/internal/forms cmd/internal/ledger
+	targets/raft targets/raft/sim targets/paxos/core nemesis/internal/scheduler targets/internal/forms cmd/internal/ledger \
+	cmd/internal/memory cmd/internal/bugreport
 # Likewise for long tests of sequential code in the other packages, which test runs too.
 SEQUENTIAL_TESTS = Test(.*AgainstAnOracle|CrowdedTreesAreDecided|Connections|PagesAreBounded|ReadIsBounded|$\
 	InputBeyondTheLimitsIsRefused|ReadAcceptsEveryPrefix|KVKeepsLeasesInUse|KVMixesAll|ConfigBlocksAreMerged|RaceBuild|$\
 	Simulation|AFaultAtEveryWrite|EveryExitIsListed|CgoPrograms|BuildChangesToTheKnownGo|ACheckoutIsBuiltAsTheGoCommandWould|$\
-	AKilledRunOfACorrectSystemIsCutShort|SteadyReplicationIsNotRecorded|KVSparesPeriodsFromCompaction)
+	AKilledRunOfACorrectSystemIsCutShort|SteadyReplicationIsNotRecorded|KVSparesPeriodsFromCompaction|$\
+	.*Mutations.*|LiveAgreesWithFinalCheck|LiveGivesUpOnLongHistories|FalseAlarmsOfCompareStayRare|PinnedSeeds|$\
+	AnEngineThatNeedsTenSecondsToWake)
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 

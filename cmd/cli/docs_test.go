@@ -215,9 +215,9 @@ func TestTheGuideCompiles(t *testing.T) {
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "overlay.json")
 	require.NoError(t, os.WriteFile(file, b, 0o600))
-	for _, args := range [][]string{
-		append([]string{"build", "-o", os.DevNull, "-overlay", file}, dirs...),
-		append([]string{"test", "-vet=off", "-c", "-o", filepath.Join(t.TempDir(), "test"), "-overlay", file}, tests...),
+	for _, args := range [][]string{ // -export compiles without linking, whose result Go would not cache
+		append([]string{"list", "-export", "-overlay", file}, dirs...),
+		append([]string{"list", "-export", "-test", "-overlay", file}, tests...),
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		out, err := cmd.CombinedOutput()
