@@ -60,7 +60,6 @@ func TestOverdueLeases(t *testing.T) {
 	}
 }
 
-// A client acquires a lock, and another then asks for it. Clients wait for 6 s.
 func TestClientsLeaveAnOverdueLeaseAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, start := &leases{keys: 1, ttl: 2 * time.Second}, time.Now()
@@ -94,6 +93,7 @@ func TestClientsLeaveAnOverdueLeaseAlone(t *testing.T) {
 	})
 }
 
+// A client acquires a lock, and another then asks for it. Clients wait for 6 s.
 func TestOverdueLocks(t *testing.T) {
 	const patience = 6 * time.Second
 	timeout := errors.New("the holder does not answer")
