@@ -529,6 +529,11 @@ func TestARepeatNeedsTheFaultsInAnOldExamplesHistory(t *testing.T) {
 	result := n.night(valid)
 	require.Zero(t, result.Findings[0].CleanRepeats)
 	require.Contains(t, result.Findings[0].Blocked, "no confirmed fault partition")
+
+	require.NoError(t, os.RemoveAll(example))
+	result = n.night(valid)
+	require.Zero(t, result.Findings[0].CleanRepeats)
+	require.Contains(t, result.Findings[0].Blocked, "the faults that showed it are not known")
 }
 
 func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
