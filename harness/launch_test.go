@@ -16,12 +16,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // staged is a target and a fleet whose nodes are ready a second after their launch. Its members start in order, after
@@ -78,6 +80,42 @@ func TestOrderOfTheLaunch(t *testing.T) {
 		}, s.launched)
 		require.Equal(t, []time.Duration{4 * time.Second}, s.setUp)
 	})
+}
+
+// slowFleet needs some time to create its network.
+type slowFleet struct {
+	*harnesstest.Fake
+	needs time.Duration
+}
+
+func (f slowFleet) Plan(ctx context.Context, nodes, ports []string) error {
+	if !wait.Sleep(ctx, f.needs) {
+		return ctx.Err()
+	}
+	return f.Fake.Plan(ctx, nodes, ports)
+}
+
+func TestTheFleetHasATimeoutOfItsOwn(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		needs, timeout time.Duration
+		want           error
+	}{
+		{"slower than the launch timeout", time.Minute, 10 * time.Second, nil},
+		{"hung", time.Hour, 10 * time.Second, context.DeadlineExceeded},
+		{"within a long launch timeout", 5 * time.Minute, 6 * time.Minute, nil},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				fake := harnesstest.New(harnesstest.Mistakes{})
+				test := newTest(t, fake, "none")
+				test.Fleet = slowFleet{fake, c.needs}
+				test.LaunchTimeout = c.timeout
+				test.TimeLimit = time.Second
+				require.ErrorIs(t, harness.Run(t.Context(), test), c.want)
+			})
+		})
+	}
 }
 
 type withRole struct{ *harnesstest.Fake }

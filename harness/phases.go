@@ -18,6 +18,9 @@ import (
 )
 
 const (
+	// minPlanTime is the least time that a fleet gets to create its network and containers. A container engine can stall
+	// for many seconds, which says nothing about the cluster, so this time is not a part of [Test.LaunchTimeout].
+	minPlanTime = 2 * time.Minute
 	// minSettleTime is the least time that members get, once all calls have ended, to apply the same index.
 	minSettleTime = 10 * time.Second
 	// firstRestartDelay precedes the restart of a node that exits during recovery. It doubles each time.
@@ -71,11 +74,17 @@ func (r *runner) launch(ctx context.Context, endLoad func()) error {
 	}))
 	r.callbacks.add(r.guard.Background("the judge", func(ctx context.Context) { r.status.recordFindings(ctx, endLoad) }))
 
+	planning, cancel := context.WithTimeout(ctx, max(minPlanTime, r.test.LaunchTimeout))
+	defer cancel()
+	if err := r.cluster.Plan(planning, r.test.Seed); err != nil {
+		return errors.Join(err, r.inspect(ctx))
+	}
+
 	// The tap starts before any node, or it would miss the first election.
-	r.cluster.OnPlanned = func() { r.tap.add(observe.StartTap(r.cluster, r.started, r.record, r.events, r.guard)) }
+	r.tap.add(observe.StartTap(r.cluster, r.started, r.record, r.events, r.guard))
 	launching, cancel := context.WithTimeout(ctx, r.test.LaunchTimeout)
 	defer cancel()
-	if err := r.cluster.Launch(launching, r.test.Seed, r.output); err != nil {
+	if err := r.cluster.Launch(launching, r.output); err != nil {
 		return errors.Join(err, r.inspect(ctx))
 	}
 

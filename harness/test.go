@@ -66,6 +66,7 @@ type Test struct {
 	// durations of the test, and all times in its history, remain real time.
 	Speed int
 	// LaunchTimeout and RecoverTimeout limit the wait for the cluster to serve, at the start and after the last heal.
+	// The launch counts from the end of the fleet's Plan, which gets the same time, but at least two minutes.
 	LaunchTimeout, RecoverTimeout time.Duration
 	Seed                          uint64
 	// Dir is the run directory. It must exist when [Run] is called.

@@ -53,7 +53,10 @@ func New(t target.Target, f node.Fleet, nodes []string, onExit func(node string)
 // [target.OrderedStarter]. Their output goes to the writers that logs returns.
 func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string) io.Writer) error {
 	c.impl.OtherVersions, c.impl.Sites, c.impl.Companions = c.OtherVersions, c.Sites, c.Companions
-	return c.impl.Launch(ctx, seed, logs)
+	if err := c.impl.Plan(ctx, seed); err != nil {
+		return err
+	}
+	return c.impl.Launch(ctx, logs)
 }
 
 // Serving waits until every member is ready and, if the target has leaders, all agree on one. It fails at once if a

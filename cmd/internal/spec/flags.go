@@ -51,7 +51,7 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.DurationVar(&s.Rest, "rest", sunder.DefaultRest, "mean pause between faults, extended until the cluster "+
 		"serves again; 0s means no pause; without --nemesis, this flag selects mix")
 	flags.DurationVar(&s.LaunchTimeout, "launch-timeout", sunder.DefaultPatience,
-		"how long the cluster may take to start and answer calls")
+		"how long the nodes may take to start and answer calls, once their containers exist")
 	flags.DurationVar(&s.RecoverTimeout, "recover-timeout", sunder.DefaultPatience,
 		"how long the healed cluster may take to answer calls again")
 	flags.Uint64Var(&s.Seed, "seed", 0, "seed of settings, calls and faults (default random)")

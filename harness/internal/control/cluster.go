@@ -19,8 +19,6 @@ type Cluster struct {
 	OtherVersions []string
 	Sites         node.Sites
 	Companions    []workload.Companion
-	// OnPlanned, if set, is called before the first node starts.
-	OnPlanned func()
 	// OnEarlyExit is called in place of onExit for a member that the launch starts again.
 	OnEarlyExit func(node string)
 

@@ -16,16 +16,13 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Launch implements cluster.Cluster.Launch.
-func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string) io.Writer) (err error) {
+// Launch starts the nodes, after [Cluster.Plan]. cluster.Cluster.Launch describes their order.
+func (c *Cluster) Launch(ctx context.Context, logs func(node string) io.Writer) (err error) {
 	defer func() {
 		if err != nil {
 			c.endProbation(c.names...)
 		}
 	}()
-	if err := c.plan(ctx, seed); err != nil {
-		return err
-	}
 	first := c.OfRoles
 	if err := c.launchAll(ctx, first, logs); err != nil {
 		return err
@@ -47,8 +44,8 @@ func (c *Cluster) Launch(ctx context.Context, seed uint64, logs func(node string
 	return c.launchAll(ctx, lists.Without(c.all, first...), logs)
 }
 
-// plan gives all nodes their addresses.
-func (c *Cluster) plan(ctx context.Context, seed uint64) error {
+// Plan lets the fleet prepare the network, and gives all nodes their addresses. It starts no node.
+func (c *Cluster) Plan(ctx context.Context, seed uint64) error {
 	fleet, companions := c.Fleet, CompanionNames(c.Companions)
 	c.seed, c.all = seed, slices.Concat(c.names, companions)
 	for _, name := range companions {
@@ -69,9 +66,6 @@ func (c *Cluster) plan(ctx context.Context, seed uint64) error {
 			members = append(members, c.Placement(name))
 		}
 		p.Placed(members)
-	}
-	if c.OnPlanned != nil {
-		c.OnPlanned()
 	}
 	return nil
 }
