@@ -66,6 +66,30 @@ func TestDisksAreReadBeforeRestartsAndAtTheEnd(t *testing.T) {
 	}
 }
 
+// unreadable is a fake in which the reading of n2's disk never returns by itself.
+type unreadable struct{ storing }
+
+func (u unreadable) Stored(ctx context.Context, node string) (history.Stored, error) {
+	if node == "n2" {
+		<-ctx.Done()
+		return history.Stored{}, ctx.Err()
+	}
+	return u.storing.Stored(ctx, node)
+}
+
+func TestAFinalReadingThatHangsIsUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := unreadable{storing{Fake: harnesstest.New(harnesstest.Mistakes{}), length: new(atomic.Uint64)}}
+		test := newTest(t, u.Fake, "none")
+		test.Target = u
+		test.Fleet = u
+		test.About.Checkers = []string{"stored"}
+		_, results, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		require.Equal(t, checking.Unknown, results["stored"].Verdict, results["stored"].Why)
+	})
+}
+
 // reloading is a fake whose members are in a higher term at each reading, and report a term when they serve.
 type reloading struct {
 	*harnesstest.Fake

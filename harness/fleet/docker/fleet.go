@@ -55,7 +55,7 @@ type Fleet struct {
 	place  string // the ID of the lease's directory
 	runDir string // "" if it is not known
 	id     string // a short random part of all resource names
-	// control ends when an agent does before the fleet is closed, with the reason as its cause.
+	// control ends when an agent ends or is frozen before the fleet is closed, with the reason as its cause.
 	control context.Context
 	lose    context.CancelCauseFunc
 
@@ -236,6 +236,7 @@ func (f *Fleet) release() error {
 		return nil
 	}
 	f.stopWatching()
+	f.resumePaused()
 	ending, cancel := context.WithTimeout(f.control, endTimeout)
 	defer cancel()
 	var killing sync.WaitGroup

@@ -42,10 +42,36 @@ func (f *Fleet) noteEvent(e events.Message) {
 	switch {
 	case e.Action == events.ActionPause:
 		f.disturbed[e.Actor.ID] = wasPaused
+		f.loseFrozen(e.Actor.ID)
 	case e.Actor.ID == f.network:
 		f.disturbed[e.Actor.Attributes["container"]] = wasDisconnected
 	case e.Actor.Attributes["container"] == "": // Podman names the container instead of the network
 		f.disturbed[e.Actor.ID] = wasDisconnected
+	}
+}
+
+// loseFrozen ends the run if a paused container is one of its own: the agent is frozen too, and no call to it would
+// return. The caller holds f.mu.
+func (f *Fleet) loseFrozen(id string) {
+	for _, a := range f.agents {
+		if a.id == id {
+			f.lose(fmt.Errorf("the agent of %s is frozen", a.label))
+		}
+	}
+}
+
+// resumePaused resumes the run's containers that another program has paused, so that their data can be copied.
+func (f *Fleet) resumePaused() {
+	f.mu.Lock()
+	agents, disturbed := f.agents, maps.Clone(f.disturbed)
+	f.mu.Unlock()
+
+	ctx, cancel := context.WithTimeout(context.Background(), endTimeout)
+	defer cancel()
+	for _, a := range agents {
+		if disturbed[a.id] == wasPaused {
+			_ = f.engine.client.ContainerUnpause(ctx, a.id) // it may run again already
+		}
 	}
 }
 

@@ -3,8 +3,11 @@
 package docker
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -12,13 +15,17 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/network"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/targets/kvhttp"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
@@ -39,14 +46,9 @@ func TestInspectReportsOutsideChanges(t *testing.T) {
 	require.NoError(t, p.nodes["n3"].Start(ctx))
 	require.NoError(t, p.Inspect(ctx))
 
-	require.NoError(t, c.ContainerPause(ctx, p.pods["n1"].id))
-	require.ErrorContains(t, p.Inspect(ctx), "the container of n1 was paused")
-	require.NoError(t, c.ContainerUnpause(ctx, p.pods["n1"].id))
 	reports := func(text string) func() bool {
 		return func() bool { return strings.Contains(fmt.Sprint(p.Inspect(ctx)), text) }
 	}
-	p.eventually(reports("the container of n1 was paused"), "the end of a pause does not hide it")
-
 	n2 := p.pods["n2"]
 	require.NoError(t, c.NetworkDisconnect(ctx, p.network, n2.id, true))
 	require.ErrorContains(t, p.Inspect(ctx), "the container of n2 was disconnected from the run's network")
@@ -64,36 +66,82 @@ func TestInspectReportsOutsideChanges(t *testing.T) {
 	}
 	require.NoError(t, c.ContainerStart(ctx, p.pods["n3"].id, container.StartOptions{}))
 	require.ErrorContains(t, p.Inspect(ctx), "the container of n3 has ended", "a restart does not hide it")
+
+	require.NoError(t, c.ContainerPause(ctx, p.pods["n1"].id))
+	require.ErrorContains(t, p.Inspect(ctx), "the container of n1 was paused")
+	require.NoError(t, c.ContainerUnpause(ctx, p.pods["n1"].id))
+	p.eventually(reports("the container of n1 was paused"), "the end of a pause does not hide it")
 }
 
-// A run whose container is hit from outside ends with an error, and does not blame the server.
+// hitAfterWrite is a target whose clients call hit after each write. A run waits for its clients, so it cannot end
+// before a slow engine has carried out the hit.
+type hitAfterWrite struct {
+	*raft.Target
+	hit func()
+}
+
+func (h hitAfterWrite) Dial(ctx context.Context, n node.Node) (target.Client, error) {
+	client, err := h.Target.Dial(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	return hittingClient{client.(*kvhttp.Client), h.hit}, nil
+}
+
+type hittingClient struct {
+	*kvhttp.Client
+	hit func()
+}
+
+func (c hittingClient) Write(ctx context.Context, key, value string) (history.Stamp, error) {
+	defer c.hit()
+	return c.Client.Write(ctx, key, value)
+}
+
+// A run whose container is hit from outside ends at once with an error, and does not blame the server.
 func TestInterferenceGivesNoVerdict(t *testing.T) {
 	t.Parallel()
-	for want, hit := range map[string]func(e *Engine, id string) error{
-		"has ended":  func(e *Engine, id string) error { return e.client.ContainerKill(t.Context(), id, "SIGKILL") },
-		"was paused": func(e *Engine, id string) error { return e.client.ContainerPause(t.Context(), id) },
+	for _, c := range []struct {
+		want string
+		hit  func(e *Engine, id string) error
+		kept string // what the index of the nodes' data says
+	}{
+		{
+			want: "has ended",
+			hit:  func(e *Engine, id string) error { return e.client.ContainerKill(t.Context(), id, "SIGKILL") },
+			kept: "n2: the copy is incomplete",
+		},
+		{
+			want: "was paused",
+			hit:  func(e *Engine, id string) error { return e.client.ContainerPause(t.Context(), id) },
+			kept: "No file was left out",
+		},
 	} {
-		t.Run(want, func(t *testing.T) {
+		t.Run(c.want, func(t *testing.T) {
 			t.Parallel()
 			engine := anEngine(t)
 			image, err := ownImage()
 			require.NoError(t, err)
-			target, err := raft.New(nil)
+			system, err := raft.New(nil)
 			require.NoError(t, err)
 			f := New(engine, Config{Name: t.Name(), Agent: image, Image: image, Program: agentProgram})
-			interfere := sync.OnceValue(func() error { return hit(engine, f.containerName("n2")) })
-			outcome, err := sunder.Run(t.Context(), harness.Test{
-				Target: target, Fleet: f, Nodes: 3, Lanes: sunder.NoFaults(), Rate: 50, Dir: t.TempDir(),
-				TimeLimit: 3 * time.Second, RecoverTimeout: time.Second,
-				Progress: func(p harness.Progress) {
-					if p.OK > 0 {
-						_ = interfere() // checked below
-					}
-				},
+			hit := sync.OnceFunc(func() {
+				if assert.NoError(t, c.hit(engine, f.containerName("n2"))) {
+					assert.Eventually(t, func() bool { return f.control.Err() != nil }, time.Minute, 10*time.Millisecond)
+				}
 			})
-			require.NoError(t, interfere())
-			require.ErrorContains(t, err, "the container of n2 "+want)
+
+			outcome, err := sunder.Run(t.Context(), harness.Test{
+				Target: hitAfterWrite{system, hit}, Fleet: f, Nodes: 3, Lanes: sunder.NoFaults(), Rate: 50,
+				Dir: t.TempDir(),
+			})
+			require.ErrorContains(t, err, "the run has lost control of its nodes")
+			require.ErrorContains(t, err, "the container of n2 "+c.want)
 			require.Equal(t, checking.Unknown, outcome.Verdict)
+
+			index, err := os.ReadFile(filepath.Join(outcome.Dir, history.DataDir, keptIndex))
+			require.NoError(t, err)
+			require.Contains(t, string(index), c.kept)
 		})
 	}
 }

@@ -17,6 +17,8 @@ const (
 	readingShare = 50
 	// readingTimeout keeps a copy over a slow network from using up the time of a heal.
 	readingTimeout = 2 * time.Second
+	// finalReadingTimeout keeps a node that cannot be killed or copied from holding up the run for ever.
+	finalReadingTimeout = 5 * time.Minute
 )
 
 // entriesPerNote limits the length of a line of the history.
@@ -97,6 +99,9 @@ func (all DiskReaders) ReadAll(ctx context.Context) error {
 	if all.cluster == nil {
 		return nil
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, finalReadingTimeout)
+	defer cancel()
 	return all.cluster.KillMembers(ctx, func(name string) { all.byName[name].read(ctx, false) })
 }
 
