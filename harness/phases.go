@@ -56,7 +56,8 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	}
 
 	r.finalReads(ctx, served)
-	return r.examine(ctx, served)
+	err = r.examine(ctx, served)
+	return r.conclude(ctx, err)
 }
 
 func (r *runner) stopBackground() {
@@ -259,7 +260,7 @@ func (r *runner) examine(ctx context.Context, served bool) error {
 	}
 	if ctx.Err() == nil {
 		if err := r.disks.ReadAll(ctx); err != nil {
-			return errors.Join(err, context.Cause(ctx))
+			return err
 		}
 	}
 
@@ -268,9 +269,16 @@ func (r *runner) examine(ctx context.Context, served bool) error {
 		r.observer.Retire()
 		r.backup.Restore(ctx, r.test.LaunchTimeout+r.test.RecoverTimeout)
 	}
+	return nil
+}
 
-	if ctx.Err() == nil { // an interrupted run has skipped some of the steps above
-		r.status.enter(history.PhaseEnd)
+// conclude records that the run is complete. It is not if an error or an interrupt has skipped steps, or if another
+// program has interfered since the recovery: a member that it cut off would seem to hang, or to be unable to lead.
+func (r *runner) conclude(ctx context.Context, examineErr error) error {
+	interference := r.inspect(ctx)
+	if err := errors.Join(examineErr, interference, context.Cause(ctx)); err != nil {
+		return err
 	}
-	return context.Cause(ctx)
+	r.status.enter(history.PhaseEnd)
+	return nil
 }

@@ -2,9 +2,11 @@ package harness_test
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/workloads"
@@ -317,6 +320,43 @@ func TestOutsideInterferenceIsReported(t *testing.T) {
 		require.ErrorContains(t, err, "another program has interfered with the cluster: n2 was disconnected")
 		require.Equal(t, checking.Unknown, results["recovery"].Verdict)
 		require.Equal(t, checking.Unknown, results["progress"].Verdict)
+	})
+}
+
+// cutAfterRecovery is a cluster in which another program cuts off n2 just after the first inspection, which follows the
+// recovery.
+type cutAfterRecovery struct {
+	*harnesstest.Fake
+	cut *atomic.Bool
+}
+
+func (c cutAfterRecovery) Inspect(context.Context) error {
+	if c.cut.Swap(true) {
+		return errors.New("n2 was disconnected")
+	}
+	return nil
+}
+
+func (c cutAfterRecovery) Dial(ctx context.Context, n node.Node) (target.Client, error) {
+	if n.Name() == "n2" && c.cut.Load() {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return c.Fake.Dial(ctx, n)
+}
+
+func TestInterferenceWithTheFinalReadsIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := cutAfterRecovery{harnesstest.New(harnesstest.Mistakes{}), new(atomic.Bool)}
+		test := newTest(t, c.Fake, "none")
+		test.Target = c
+		test.Fleet = c
+		_, results, err := run(t, t.Context(), test)
+		for name, r := range results {
+			require.NotEqual(t, checking.Invalid, r.Verdict, "%s: %s", name, r.Why)
+		}
+		require.Equal(t, checking.Unknown, results["progress"].Verdict)
+		require.ErrorContains(t, err, "another program has interfered with the cluster: n2 was disconnected")
 	})
 }
 
