@@ -235,8 +235,7 @@ func (f *Fleet) release() error {
 	if closed {
 		return nil
 	}
-	f.stopWatching()
-	f.resumePaused()
+	defer f.stopWatching() // last, because it resumes paused containers
 	ending, cancel := context.WithTimeout(f.control, endTimeout)
 	defer cancel()
 	var killing sync.WaitGroup

@@ -28,6 +28,9 @@ func (f *Fleet) watchEvents(ctx context.Context) {
 			select {
 			case e := <-reported:
 				f.noteEvent(e)
+				if e.Action == events.ActionPause {
+					f.resume(watching, e.Actor.ID)
+				}
 			case err := <-failed: // also when the fleet is closed
 				slog.Debug("the engine's events have ended; inspections see only the current state", "err", err)
 				return
@@ -42,7 +45,6 @@ func (f *Fleet) noteEvent(e events.Message) {
 	switch {
 	case e.Action == events.ActionPause:
 		f.disturbed[e.Actor.ID] = wasPaused
-		f.loseFrozen(e.Actor.ID)
 	case e.Actor.ID == f.network:
 		f.disturbed[e.Actor.Attributes["container"]] = wasDisconnected
 	case e.Actor.Attributes["container"] == "": // Podman names the container instead of the network
@@ -50,27 +52,17 @@ func (f *Fleet) noteEvent(e events.Message) {
 	}
 }
 
-// loseFrozen ends the run if a paused container is one of its own: the agent is frozen too, and no call to it would
-// return. The caller holds f.mu.
-func (f *Fleet) loseFrozen(id string) {
-	for _, a := range f.agents {
-		if a.id == id {
-			f.lose(fmt.Errorf("the agent of %s is frozen", a.label))
-		}
-	}
-}
-
-// resumePaused resumes the run's containers that another program has paused, so that their data can be copied.
-func (f *Fleet) resumePaused() {
+// resume ends the run if a paused container is one of its own, and resumes that. Its agent is frozen too, so the heals
+// and the copy of its data would otherwise wait in vain.
+func (f *Fleet) resume(ctx context.Context, id string) {
 	f.mu.Lock()
-	agents, disturbed := f.agents, maps.Clone(f.disturbed)
+	agents := f.agents
 	f.mu.Unlock()
 
-	ctx, cancel := context.WithTimeout(context.Background(), endTimeout)
-	defer cancel()
 	for _, a := range agents {
-		if disturbed[a.id] == wasPaused {
-			_ = f.engine.client.ContainerUnpause(ctx, a.id) // it may run again already
+		if a.id == id {
+			f.lose(fmt.Errorf("the agent of %s was frozen", a.label))
+			_ = f.engine.client.ContainerUnpause(ctx, id) // it may run again already
 		}
 	}
 }

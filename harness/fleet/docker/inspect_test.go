@@ -68,9 +68,8 @@ func TestInspectReportsOutsideChanges(t *testing.T) {
 	require.ErrorContains(t, p.Inspect(ctx), "the container of n3 has ended", "a restart does not hide it")
 
 	require.NoError(t, c.ContainerPause(ctx, p.pods["n1"].id))
-	require.ErrorContains(t, p.Inspect(ctx), "the container of n1 was paused")
-	require.NoError(t, c.ContainerUnpause(ctx, p.pods["n1"].id))
-	p.eventually(reports("the container of n1 was paused"), "the end of a pause does not hide it")
+	require.NoError(t, p.nodes["n1"].Kill(ctx), "the fleet resumes the container, so its agent answers")
+	require.ErrorContains(t, p.Inspect(ctx), "the container of n1 was paused", "the end of a pause does not hide it")
 }
 
 // hitAfterWrite is a target whose clients call hit after each write. A run waits for its clients, so it cannot end
