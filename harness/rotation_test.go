@@ -86,6 +86,8 @@ func TestEachMemberLeadsInTurn(t *testing.T) {
 					turns := h.Notes().Leaderships
 					turns[len(turns)-1].What.CPUWait = new(0.1)
 					require.Equal(t, checking.Invalid, judge(t, h)["recovery"].Verdict, "they had it during the turn")
+					h.Notes().Interference = &history.Interference{Why: "n1 was disconnected"}
+					require.Equal(t, checking.Unknown, judge(t, h)["recovery"].Verdict, "another program may be the cause")
 				}
 				require.Equal(t, tt.verdict, r.Verdict, r.Why)
 				require.Contains(t, r.Why, tt.why)

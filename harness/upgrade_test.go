@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -47,6 +48,11 @@ func TestUpgrade(t *testing.T) {
 				require.NoError(t, err)
 				require.Len(t, h.Notes().Upgrade.Left, c.left)
 				require.Equal(t, c.want, results["upgrade"].Verdict, results["upgrade"].Why)
+
+				if c.want == checking.Invalid {
+					h.Notes().Interference = &history.Interference{Why: "n1 was disconnected"}
+					require.Equal(t, checking.Unknown, judge(t, h)["upgrade"].Verdict, "another program may be the cause")
+				}
 			})
 		})
 	}

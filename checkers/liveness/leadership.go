@@ -57,7 +57,7 @@ func leadershipExcuse(h *history.History, turn history.Said[history.Leadership],
 		return fmt.Sprintf("that is less than --recover-timeout (%s)", bound)
 	}
 	for _, node := range nodes {
-		if cause := excuse.For(h).Cause(node, excuse.LostSyncedData); cause != "" {
+		if cause := excuse.For(h).Cause(node, excuse.OutsideFault, excuse.LostSyncedData); cause != "" {
 			return prose.Printable(cause)
 		}
 	}

@@ -37,6 +37,9 @@ func (upgrade) Check(_ context.Context, h *history.History) checking.Result {
 	}
 	why := fmt.Sprintf("all members were restarted with %s, but the healed cluster did not change to it within %s: %s",
 		prose.Quote(notes.Upgrade.To), excuse.RecoverWithin(notes), prose.Quote(notes.Upgrade.Why))
+	if cause := excuse.For(h).Cause(excuse.AnyNode, excuse.OutsideFault); cause != "" {
+		return checking.Unknownf("%s, but %s", why, prose.Quote(cause)).Because(checking.NotServing)
+	}
 	if doubt := checkutil.NoCPU(h, lastHeal(notes)); doubt != "" {
 		return checking.Unknownf("%s, but %s", why, doubt).Because(checking.TestedTooLittle)
 	}

@@ -318,9 +318,9 @@ var (
 	})
 	OutsideFault = rule(Rule{
 		Name: "outside-fault", Effect: Undecided, windows: outsideFaults,
-		Checkers: []string{"recovery"},
+		Checkers: []string{"recovery", "upgrade"},
 		Event:    "the run loses control of its nodes, or its faults are external",
-		Anomaly:  "the cluster does not recover",
+		Anomaly:  "the cluster does not recover, or does not complete an upgrade",
 		Node:     "any",
 		Period:   "the whole run",
 		Why:      "A fault may still be active.",
