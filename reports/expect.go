@@ -9,7 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
@@ -176,13 +176,13 @@ func (e Expectation) match(s Summary) string {
 func (e Expectation) firstNamed(s Summary, signatures []string) string {
 	kind, names, _ := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
-	for _, signature := range signatures {
+	named := func(found string) bool { return signature.Listed(wanted, found) }
+	for _, found := range signatures {
 		isVariant := slices.ContainsFunc(wanted, func(w string) bool {
-			return strings.Contains(w, "/") && strings.HasPrefix(signature, w+"/") || w == path.Dir(signature)
+			return strings.Contains(w, "/") && signature.IsVariant(found, w) || w == path.Dir(found)
 		})
-		named := history.KnownBug{Signatures: wanted}.Causes
-		if named(signature) || slices.ContainsFunc(s.Formerly[signature], named) || (kind == lacks && isVariant) {
-			return signature
+		if named(found) || slices.ContainsFunc(s.Formerly[found], named) || (kind == lacks && isVariant) {
+			return found
 		}
 	}
 	return ""

@@ -20,18 +20,21 @@ const (
 	StateOngoing  FindingState = "ongoing"
 	StateAccepted FindingState = "accepted"
 	StateClosed   FindingState = "no longer reproduced"
-	StateFixed    FindingState = "fixed" // as people have said
+	StateNotSeen  FindingState = "not seen" // for some nights, which is no evidence of a fix
+	StateFixed    FindingState = "fixed"    // as people have said
 	StateObsolete FindingState = "obsolete"
 )
 
-// SuiteFinding is all unexpected violations of one target that have one signature. The findings that are taken for one
-// bug form a row, and share its state. The first of them has the counts of the whole row.
+// SuiteFinding is all unexpected violations of one target that have one signature. Findings of one checker that were
+// seen together form a row, and share its state. Each has its own hits.
 type SuiteFinding struct {
 	Signature string `json:"signature"` // the kind of violation
 	Target    string `json:"target"`    // the target's name, without a version
-	// State is "new", "returned", "ongoing", "accepted", "no longer reproduced", "fixed" or "obsolete". Without --memory,
-	// "found" replaces "new".
+	// State is "new", "returned", "ongoing", "accepted", "no longer reproduced", "not seen", "fixed" or "obsolete".
+	// Without --memory, "found" replaces "new".
 	State FindingState `json:"state"`
+	// Changed says that this night has opened, closed or settled its row, or has found it "not seen".
+	Changed bool `json:"changed,omitempty"`
 	// With is the signature of the first finding of its row, if that is another one. They may have one cause.
 	With string `json:"with,omitempty"`
 	// Others has, in the first finding of a row, the other signatures, separated by spaces.
@@ -44,8 +47,10 @@ type SuiteFinding struct {
 	Runs int `json:"runs"`
 	// HitsTonight counts those of the latest night.
 	HitsTonight int `json:"hits_tonight"`
-	// CleanRepeats counts the repeats without it since the night of its last hit. NeededRepeats of them close it. Both
-	// are sums over the test cases that have shown it.
+	// RunsSinceHit counts the runs that could have shown its row, since the night of that row's last hit.
+	RunsSinceHit int `json:"runs_since_hit,omitempty"`
+	// CleanRepeats counts the repeats without it since that night. NeededRepeats of them close it. Both are sums over the
+	// test cases that have shown it, and are 0 unless each has a reproducer with a measured rate.
 	CleanRepeats  int `json:"clean_repeats"`
 	NeededRepeats int `json:"needed_repeats"`
 	// NightsLeft estimates the nights until it closes, if the last one had clean repeats. Blocked says why that night
@@ -59,7 +64,7 @@ type SuiteFinding struct {
 	CleanOn string `json:"clean_on,omitempty"`
 	// Settled says why it is fixed or obsolete, or was until it returned, as in "fixed in 4f2a9c1".
 	Settled string `json:"settled,omitempty"`
-	// RateHits and RateRuns are the rate from which the repeats that one of its test cases needs follow.
+	// RateHits and RateRuns are the measured rate of its row's reproducer, or 0.
 	RateHits int `json:"rate_hits"`
 	RateRuns int `json:"rate_runs"`
 	// Accepted is the reason that --pass-despite gives for it. Unchecked says what the latest night could not check
@@ -68,6 +73,11 @@ type SuiteFinding struct {
 	Unchecked string `json:"unchecked,omitempty"`
 	Command   string `json:"command"`       // the command that repeats a run with it
 	Dir       string `json:"dir,omitempty"` // the directory of that run, relative to this file
+	// Reproducer is the directory with its row's reproducer.yaml and issue.md, relative to this file.
+	Reproducer string `json:"reproducer,omitempty"`
+	// Entries has, in the first finding of an open or accepted row, the lines for the file of findings that would accept
+	// or settle the row. A comment precedes each.
+	Entries string `json:"entries,omitempty"`
 }
 
 // Sighting is a run that had a finding.
@@ -76,14 +86,17 @@ type Sighting struct {
 	Server string    `json:"server"` // the target with its version
 }
 
-// Open reports whether a finding is neither accepted, nor closed, nor settled.
+// Open reports whether a finding is neither accepted, nor closed, nor settled, nor long unseen.
 func (f SuiteFinding) Open() bool {
-	return !slices.Contains([]FindingState{StateAccepted, StateClosed, StateFixed, StateObsolete}, f.State)
+	return !slices.Contains([]FindingState{StateAccepted, StateClosed, StateNotSeen, StateFixed, StateObsolete}, f.State)
 }
 
 // Progress says how often a finding has shown or else how far it is from being closed, and in which versions.
 func (f SuiteFinding) Progress() string {
 	text := f.standing()
+	if f.RateHits > 0 && (f.HitsTonight > 0 || f.State == StateClosed) {
+		text += fmt.Sprintf("; its reproducer showed it in %d of %d tries", f.RateHits, f.RateRuns)
+	}
 	if strings.Contains(f.SeenOn, "@") {
 		text += "; seen on " + prose.List(strings.Fields(f.SeenOn))
 	}
@@ -95,29 +108,32 @@ func (f SuiteFinding) Progress() string {
 
 func (f SuiteFinding) standing() string {
 	seen := fmt.Sprintf("seen in %d of %d runs", f.Hits, f.Runs)
-	clean := prose.Count(f.CleanRepeats, "clean repeat")
-	closing := fmt.Sprintf("%d of %d clean repeats", f.CleanRepeats, f.NeededRepeats)
+	absent := "not seen in " + prose.Count(f.RunsSinceHit, "run")
+	if f.NeededRepeats > 0 && f.State != StateNotSeen {
+		absent = fmt.Sprintf("%d of %d clean repeats", f.CleanRepeats, f.NeededRepeats)
+	}
+
 	switch {
 	case f.State == StateObsolete:
 		return f.Settled
 	case f.State == StateFixed && f.HitsTonight > 0:
 		return fmt.Sprintf("%s; it still shows in %s, which lacks the fix", f.Settled, f.Last.Server)
 	case f.State == StateFixed:
-		return fmt.Sprintf("%s, with %s", f.Settled, clean)
-	case f.State == StateClosed:
-		return "closed after " + clean
-	case f.HitsTonight == 0 && f.Blocked != "":
-		return fmt.Sprintf("%s; blocked, because %s", closing, strings.TrimSuffix(f.Blocked, "."))
-	case f.HitsTonight == 0 && f.NightsLeft > 0:
-		return fmt.Sprintf("%s, about %s to go", closing, prose.Count(f.NightsLeft, "night"))
-	case f.HitsTonight == 0:
-		return closing
+		return fmt.Sprintf("%s; not seen in %s", f.Settled, prose.Count(f.RunsSinceHit, "run"))
+	case f.State == StateClosed && f.NeededRepeats > 0:
+		return "closed after " + prose.Count(f.CleanRepeats, "clean repeat")
 	case f.State == StateReturned:
 		return seen + " since it returned"
-	case f.HitsTonight < f.Hits:
+	case f.State == StateNew, f.HitsTonight == f.Hits:
+		return seen
+	case f.HitsTonight > 0:
 		return fmt.Sprintf("%s, %d of them in the last night", seen, f.HitsTonight)
+	case f.Blocked != "":
+		return fmt.Sprintf("%s; blocked, because %s", absent, strings.TrimSuffix(f.Blocked, "."))
+	case f.NightsLeft > 0:
+		return fmt.Sprintf("%s, about %s to go", absent, prose.Count(f.NightsLeft, "night"))
 	}
-	return seen
+	return absent
 }
 
 // Title names the row of which the finding is the first.

@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	_ "github.com/sunder-dev/sunder/checkers/precondition" // it adds rules to package excuse
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // knownBugs decides which known bug a finding is, and whether that is tolerated.
@@ -59,15 +60,13 @@ func (k knownBugs) identify(checker string, f *Finding) {
 		}
 	}
 
-	// An earlier release gave a crash a signature for each of its lines, and passed it only if all were tolerated. Some
-	// of those lines are common to many crashes.
-	counted := slices.ContainsFunc(f.Formerly, func(former string) bool {
-		return !slices.ContainsFunc(k.bugs, func(b history.KnownBug) bool {
+	formerlyTolerated := f.names().FormerlyListed(func(former string) bool {
+		return slices.ContainsFunc(k.bugs, func(b history.KnownBug) bool {
 			return k.tolerates(&b) && b.Causes(former) && k.holds(b.When, *f)
 		})
 	})
 	for i, b := range k.bugs {
-		formerly := slices.ContainsFunc(f.Formerly, b.Causes) && (!counted || !k.tolerates(&b))
+		formerly := slices.ContainsFunc(f.Formerly, b.Causes) && (formerlyTolerated || !k.tolerates(&b))
 		if (b.Causes(f.Signature) || formerly) && k.holds(b.When, *f) {
 			f.Known = &k.bugs[i]
 			return
@@ -76,13 +75,15 @@ func (k knownBugs) identify(checker string, f *Finding) {
 }
 
 // HasSignature reports whether a signature is that of the finding, or was in an earlier release.
-func (f Finding) HasSignature(signature string) bool {
-	return f.Signature == signature || slices.Contains(f.Formerly, signature)
+func (f Finding) HasSignature(name string) bool { return f.names().Has(name) }
+
+func (f Finding) names() signature.Names {
+	return signature.Names{Current: f.Signature, Former: f.Formerly}
 }
 
 // hasSymptom reports whether the finding has a signature, or a variant of it.
-func (f Finding) hasSymptom(signature string) bool {
-	return f.HasSignature(signature) || strings.HasPrefix(f.Signature, signature+"/")
+func (f Finding) hasSymptom(name string) bool {
+	return f.HasSignature(name) || signature.IsVariant(f.Signature, name)
 }
 
 // holds reports whether a finding and each of its repeats meet a precondition.

@@ -31,6 +31,9 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 )
 
+// defaultMemoryLimit is in MiB.
+const defaultMemoryLimit = 500
+
 // nightFlags connect a suite, a search or a merge to earlier nights.
 type nightFlags struct {
 	dir          string
@@ -39,6 +42,8 @@ type nightFlags struct {
 	repeatBudget time.Duration
 
 	flags *pflag.FlagSet
+	// ofSuite says that the suite has named the file of accept.
+	ofSuite bool
 	// memory is set by open, unless dir is empty.
 	memory *memory.Memory
 }
@@ -48,9 +53,9 @@ func (f *nightFlags) declare(flags *pflag.FlagSet, makesRuns bool) {
 	f.flags = flags
 	flags.StringVar(&f.dir, "memory", "",
 		"`directory` that remembers findings from night to night; a shard only reads it, and the merge adds the night")
-	flags.Uint32Var(&f.limit, "memory-limit", 500, "size of that directory in `MiB`; the evidence of open findings stays")
+	flags.Uint32Var(&f.limit, "memory-limit", defaultMemoryLimit, "size of that directory in `MiB`; the evidence of open findings stays")
 	flags.Var(&f.accept, "pass-despite",
-		"YAML file of findings, as for --accept: those with a ticket do not fail the job, and fixed ones leave its page")
+		"YAML file of findings, in place of the one that a suite names: those with a ticket do not fail the job")
 	if makesRuns {
 		flags.DurationVar(&f.repeatBudget, "repeat-budget", 0,
 			"time for shrinking and repeating the open findings of --memory (default a fifth of the whole time)")
@@ -59,12 +64,6 @@ func (f *nightFlags) declare(flags *pflag.FlagSet, makesRuns bool) {
 
 // check validates the flags of a job with the directory out.
 func (f *nightFlags) check(out string) error {
-	inside := func(a, b string) bool {
-		a, aErr := filepath.Abs(a)
-		b, bErr := filepath.Abs(b)
-		path, err := filepath.Rel(b, a)
-		return errors.Join(aErr, bErr, err) == nil && filepath.IsLocal(path)
-	}
 	switch {
 	case f.dir == "" && slices.ContainsFunc([]string{"memory", "memory-limit", "repeat-budget"}, f.flags.Changed):
 		return errors.New("name a directory with --memory")
@@ -72,19 +71,44 @@ func (f *nightFlags) check(out string) error {
 		return errors.New("--memory-limit must be above 0")
 	case f.repeatBudget < 0:
 		return fmt.Errorf("--repeat-budget must not be negative, got %s", f.repeatBudget)
-	case f.dir != "" && (inside(f.dir, out) || inside(out, f.dir)):
+	case f.dir != "" && overlap(f.dir, out):
 		return fmt.Errorf("--memory %s and the output directory %s must not contain each other", f.dir, out)
 	}
 	return nil
+}
+
+// readFindings reads the file of findings that a suite's file names, unless --pass-despite replaces it.
+func (f *nightFlags) readFindings(suite, path string) error {
+	if path == "" || f.flags.Changed("pass-despite") {
+		return nil
+	}
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(filepath.Dir(suite), path)
+	}
+	f.ofSuite = true
+	if err := f.accept.Set(path); err != nil {
+		return fmt.Errorf("the findings of %s: %w", suite, err)
+	}
+	return nil
+}
+
+// overlap reports whether one of two directories contains the other.
+func overlap(a, b string) bool {
+	a, aErr := filepath.Abs(a)
+	b, bErr := filepath.Abs(b)
+	down, downErr := filepath.Rel(a, b)
+	up, upErr := filepath.Rel(b, a)
+	return errors.Join(aErr, bErr, downErr, upErr) == nil && (filepath.IsLocal(down) || filepath.IsLocal(up))
 }
 
 // open opens the memory, if there is one. The caller calls close.
 func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights {
 	f.accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	f.accept.WarnOfConditions(cmd.ErrOrStderr())
-	nights := record.Nights{Tickets: f.accept.Tickets()}
+	nights := record.Nights{Tickets: f.accept.Tickets(), OfSuite: f.ofSuite}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}
+		options.Waiting = func() { fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the job that uses %s\n", f.dir) }
 		f.memory = memory.Open(cmd.Context(), a.system(), f.dir, options)
 		nights.Memory = f.memory
 	}
@@ -225,7 +249,7 @@ func (f *suiteFlags) repeatFindings(
 	if !deadline.IsZero() {
 		left = time.Until(deadline)
 	}
-	r := f.nights.repeater(cmd.ErrOrStderr(), share, left)
+	r := f.nights.repeater(f.progress(cmd), share, left)
 	r.Shrinker = f.shrinker()
 	r.Plan = func(target string, s tracking.Source, dir string) (run repeats.Run, err error) {
 		class, err := f.classFor(target, cmp.Or(s.StandIn, s.Class), all)

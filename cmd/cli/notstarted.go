@@ -77,7 +77,7 @@ func jobOf(cmd *cobra.Command, args []string) (job notStarted, ok bool) {
 	limit, _ := flags.GetUint32("memory-limit")
 	shard, _ := flags.GetString("shard")
 	listsOnly, _ := flags.GetBool("list")
-	job.options = memory.Options{Limit: int64(limit) << 20, ReadOnly: shard != "" && shard != "1/1"}
+	job.options = memory.Options{Limit: int64(cmp.Or(limit, defaultMemoryLimit)) << 20, ReadOnly: shard != "" && shard != "1/1"}
 
 	switch cmd.Name() {
 	case "suite":
@@ -87,15 +87,16 @@ func jobOf(cmd *cobra.Command, args []string) (job notStarted, ok bool) {
 	case "merge":
 		job.out = flags.Arg(0)
 	}
-	nights := nightFlags{dir: job.memory, limit: limit, flags: flags}
-	if nights.check(cmp.Or(job.out, filepath.Join(sunder.DefaultOut, "job"))) != nil || listsOnly {
-		return job, false
+	if job.memory != "" && overlap(job.memory, cmp.Or(job.out, filepath.Join(sunder.DefaultOut, "job"))) {
+		_, err := os.Stat(filepath.Join(job.memory, memory.File)) // unless it is a memory, it may be the user's directory
+		job.out = ""
+		return job, err == nil && !listsOnly
 	}
 	isNight := job.memory != "" || cmd.Name() == "suite"
 	if !isNight || record.Exists(filepath.Dir(job.out)) {
 		job.out = ""
 	}
-	return job, true
+	return job, !listsOnly
 }
 
 // isUnused reports whether a directory is missing or empty, but for the JUnit file of a job that could not start.

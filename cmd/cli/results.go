@@ -86,17 +86,33 @@ func exitOf(ctx context.Context, s reports.Suite) error {
 // display returns the function that prints the result in a directory. The last line is the path of its page.
 func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.Result) {
 	return func(r record.Result) {
-		for _, warning := range r.Warnings {
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s\n", console.OneLine(warning))
-		}
-		if os.Getenv("GITHUB_ACTIONS") == "true" {
-			annotate(cmd.ErrOrStderr(), r.Suite)
-		}
+		warnOf(cmd.ErrOrStderr(), r.Suite)
 		if format != cmdline.JSON {
 			printOutcomes(cmd.OutOrStdout(), dir, r.Suite)
 		} else if err := console.WriteJSON(cmd.OutOrStdout(), r.Suite); err != nil {
 			printError(cmd.ErrOrStderr(), err)
 		}
+	}
+}
+
+// displayChanges is like display, but leaves out the rows that have not changed. It prints nothing more than warnings
+// if no row has, and the status is that of the last night.
+func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Status) func(record.Result) {
+	return func(r record.Result) {
+		warnOf(cmd.ErrOrStderr(), r.Suite)
+		r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f reports.SuiteFinding) bool { return !f.Changed })
+		if len(r.Findings) > 0 || r.Worst() != last {
+			printOutcomes(cmd.OutOrStdout(), memoryDir, r.Suite)
+		}
+	}
+}
+
+func warnOf(w io.Writer, s reports.Suite) {
+	for _, warning := range s.Warnings {
+		fmt.Fprintf(w, "warning: %s\n", console.OneLine(warning))
+	}
+	if os.Getenv("GITHUB_ACTIONS") == "true" {
+		annotate(w, s)
 	}
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -79,6 +80,7 @@ type suiteFlags struct {
 	jobs             int
 	budget           time.Duration
 	list, resume     bool
+	onlyChanges      bool
 }
 
 func newSuiteCommand(a app) *cobra.Command {
@@ -120,6 +122,8 @@ unknown or did not run; else 0.`,
 	flags.BoolVar(&f.resume, "resume", false,
 		"continue the suite in --out, if there is one; finished tests keep their results")
 	flags.BoolVar(&f.list, "list", false, "list the tests without running them")
+	flags.BoolVar(&f.onlyChanges, "only-changes", false,
+		"print only warnings and what has changed since the last night of --memory, as for cron's mail")
 	f.nights.declare(flags, true)
 	f.format.Add(flags)
 	return cmd
@@ -135,7 +139,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	if s.Cells, err = f.choose(all); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	if err := f.validate(cmd); err != nil {
+	if err := cmp.Or(f.validate(cmd), f.nights.readFindings(name, s.Findings)); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
 
@@ -160,6 +164,8 @@ func (f *suiteFlags) validate(cmd *cobra.Command) error {
 		return errors.New("--resume needs the suite's directory; name it with --out")
 	case cmd.Flags().Changed("time-limit") && f.timeLimit <= 0:
 		return fmt.Errorf("--time-limit must be above 0, got %s", f.timeLimit)
+	case f.onlyChanges && (f.nights.dir == "" || f.format == cmdline.JSON):
+		return errors.New("--only-changes needs --memory, and the format text")
 	case f.jobs < 1:
 		return fmt.Errorf("--jobs must be at least 1, got %d", f.jobs)
 	case f.budget < 0:

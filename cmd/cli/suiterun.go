@@ -63,7 +63,7 @@ func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) record.Ide
 			continue
 		}
 		seen[inputs] = true
-		facts, err := f.tested(cmd.Context(), c.Args(), cmd.ErrOrStderr())
+		facts, err := f.tested(cmd.Context(), c.Args(), f.progress(cmd))
 		if err != nil { // its runs will report the error, and the others can still be made
 			facts = map[string]string{"target " + c.Target: "unreadable"}
 		}
@@ -98,12 +98,26 @@ func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []
 	d.Nights = f.nights.open(cmd, f.app, plan.Shards > 0)
 	defer f.nights.close()
 
-	runner := f.suiteRunner(cmd.ErrOrStderr(), cells)
+	show := display(cmd, f.out, f.format)
+	if f.onlyChanges {
+		show = displayChanges(cmd, f.nights.dir, f.nights.memory.LastStatus(plan.Series))
+	}
+
+	runner := f.suiteRunner(f.progress(cmd), cells)
+	runner.Warn = func(err error) { fmt.Fprintf(cmd.ErrOrStderr(), "warning: %v\n", err) }
 	err = runner.Run(ctx, d, plan)
 	if err == nil && d.Nights.Memory != nil {
 		err = f.repeatFindings(cmd, d, runner.Deadline, cells, all)
 	}
-	return exitOf(ctx, d.Finish(ctx, err, display(cmd, f.out, f.format)).Suite)
+	return exitOf(ctx, d.Finish(ctx, err, show).Suite)
+}
+
+// progress returns the writer for what the suite is doing.
+func (f *suiteFlags) progress(cmd *cobra.Command) io.Writer {
+	if f.onlyChanges {
+		return io.Discard
+	}
+	return cmd.ErrOrStderr()
 }
 
 // suiteRunner returns a runner that prints each outcome as soon as it is known.
@@ -121,7 +135,6 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 		AtMost:  func(i int) time.Duration { return f.atMost(cells[i]) },
 		Ready:   func(ctx context.Context) error { return checkEngine(ctx, cells) },
 		Prepare: func(ctx context.Context, i int) error { return f.prepare(ctx, cells[i].Args(), say) },
-		Warn:    func(err error) { fmt.Fprintf(say, "warning: %v\n", err) },
 		Began: func(i int, o reports.Outcome) {
 			if terminal {
 				fmt.Fprintf(say, "%s[%d/%d] … %s", console.ClearLine, i+1, len(cells), o.Name)

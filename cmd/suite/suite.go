@@ -24,6 +24,8 @@ type Suite struct {
 	Name  string
 	About string
 	Cells []Cell
+	// Findings is the path of its file of findings, relative to the suite's file. It may be empty.
+	Findings string
 }
 
 // Cell is one test case of a suite: a combination from its matrix, and the expected outcome.
@@ -111,10 +113,14 @@ func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
 	return nil
 }
 
-// file is a list of runs for "sunder suite", at most 10,000. Paths in it are relative to the working directory.
+// file is a list of runs for "sunder suite", at most 10,000. Paths in its entries and flags are relative to the working
+// directory.
 type file struct {
 	// About is a description of the suite.
 	About string `yaml:"about"`
+	// Findings is the path of an accept file, relative to this file. It applies as with --pass-despite, which replaces
+	// it, and also to the merge of the suite's shards.
+	Findings string `yaml:"findings"`
 	// Defaults can only be "run". Entries without a workload or nemesis then get those of "sunder run", instead of
 	// "register" and "mix".
 	Defaults string `yaml:"defaults"`
@@ -178,7 +184,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		}
 		return nil, err
 	}
-	s := &Suite{Name: name, About: f.About}
+	s := &Suite{Name: name, About: f.About, Findings: f.Findings}
 	// wrong adds the position in the file to an error.
 	wrong := func(path string, err error) error {
 		if line, column := doc.Locate(path); line > 0 {

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/mod/semver"
+
+	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // KnownBug is a bug that the system under test was known to have before the run. A target lists it, or a user accepts
@@ -73,14 +74,8 @@ type KnownBug struct {
 // Precondition names the evidence of a known bug's cause. Package checkers/precondition has them.
 type Precondition string
 
-// anyRace is the signature of a data race whose functions are unknown. Those of other races begin with it.
-const anyRace = "log/panic/warning-data-race"
-
 // Causes reports whether the bug has a signature. The signature of an unknown data race stands for all races.
-func (b KnownBug) Causes(signature string) bool {
-	return slices.Contains(b.Signatures, signature) ||
-		strings.HasPrefix(signature, anyRace+"/") && slices.Contains(b.Signatures, anyRace)
-}
+func (b KnownBug) Causes(name string) bool { return signature.Listed(b.Signatures, name) }
 
 // Name returns the ID, which defaults to Ref. A user's finding may have neither.
 func (b KnownBug) Name() string { return cmp.Or(b.ID, b.Ref) }

@@ -88,7 +88,7 @@ func Markdown(s reports.Suite) string {
 	return b.String()
 }
 
-// writeFindings writes the table of findings, and the known bugs.
+// writeFindings writes the table of findings, the lines that settle them, and the known bugs.
 func writeFindings(b *strings.Builder, s reports.Suite) {
 	const most = 50
 	rows := slices.DeleteFunc(slices.Clone(s.Findings), func(f reports.SuiteFinding) bool { return f.With != "" })
@@ -101,6 +101,12 @@ func writeFindings(b *strings.Builder, s reports.Suite) {
 	}
 	if len(rows) > most {
 		fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(rows)-most)
+	}
+	for _, f := range rows[:min(len(rows), most)] {
+		if f.Open() && f.Entries != "" && b.Len()+len(f.Entries) < maxMarkdown/4 {
+			fmt.Fprintf(b, "\nTo accept or settle %s, add one of these lines to your file of findings:\n\n```yaml\n%s\n```\n",
+				markdown(f.Title()), strings.ReplaceAll(f.Entries, "```", "` ` `"))
+		}
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
 		fmt.Fprintf(b, "\nIn %s: %s\n", view.Count(s.Caveats[caveat], "run"), markdown(caveat))

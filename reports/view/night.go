@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -31,7 +30,7 @@ func states(findings []reports.SuiteFinding) string {
 	return strings.Join(words, ", ")
 }
 
-// A row is the first finding of a bug, and the other ones.
+// A row is the finding that gives it its title, and those that were seen together with it.
 type row struct {
 	reports.SuiteFinding
 	Members []reports.SuiteFinding
@@ -53,21 +52,30 @@ func rows(findings []reports.SuiteFinding) (all []row) {
 func (r row) Advice() string {
 	const manyNights = 7
 	switch {
+	case r.State == reports.StateClosed && r.Accepted != "":
+		return "Its reproducer no longer shows it. If it shows again, the night fails, so remove its ticket:"
 	case r.State == reports.StateClosed:
-		return "Nothing to do: it is probably fixed."
+		return "Its reproducer no longer shows it. If it shows again, the night fails."
+	case r.State == reports.StateNotSeen && r.Accepted != "":
+		return "No reproducer can tell whether it is gone, so its ticket still applies:"
+	case r.State == reports.StateNotSeen:
+		return "No reproducer can tell whether it is gone. If it shows again, it is ongoing."
 	case r.State == reports.StateFixed, r.State == reports.StateObsolete:
 		return "Nothing to do. If it shows again, the night fails."
 	case r.State == reports.StateAccepted:
 		return "Nothing to do until it is fixed; then say so. It fails no night:"
 	case r.Settled != "" && (r.HitsTonight > 0 || r.State == reports.StateReturned):
-		return fmt.Sprintf("It was declared %s, but showed again. "+
-			"Fix it, or replace that entry of --pass-despite with a ticket.", r.Settled)
+		return fmt.Sprintf("It was declared %s, but showed again, so its old entries no longer count. "+
+			"Fix it, or replace them with a new ticket.", r.Settled)
 	case r.State == reports.StateReturned:
-		return "It had been closed. Look for a regression, and fix it or give it a ticket."
+		return "It had been closed, so no old ticket counts. Look for a regression, and fix it or give it a new ticket."
 	case r.HitsTonight > 0, r.State == reports.StateNew:
 		return "Fix it, or give it a ticket."
 	case r.Blocked != "":
 		return "It did not show last night, but its repeats are blocked. Remove the cause, or say that it is fixed."
+	case r.NeededRepeats == 0:
+		return "It did not show last night, but no reproducer can tell whether it is gone. " +
+			"It leaves this list after seven such nights, or when you say that it is fixed."
 	case r.NightsLeft == 0 || r.NightsLeft > manyNights:
 		return "It did not show last night, and will be slow to close. Say that it is fixed, or give it a ticket."
 	}
@@ -79,30 +87,14 @@ var webAddress = regexp.MustCompile(`https?://[^\s<>"]*[^\s<>".,;)]`)
 // TicketURL returns the first web address in the reason for accepting a finding, or "".
 func (r row) TicketURL() string { return webAddress.FindString(r.Accepted) }
 
-// Entries returns the entries of --pass-despite that settle the row, by what they say. Their values are placeholders.
-func (r row) Entries() [][2]string {
-	signatures := []string{yamlWord(r.Signature)}
-	for _, f := range r.Members {
-		signatures = append(signatures, yamlWord(f.Signature))
+// Choices returns the entries that would accept or settle the row, each after what it says.
+func (r row) Choices() (all [][]string) {
+	for pair := range slices.Chunk(strings.Split(r.Entries, "\n"), 2) {
+		if len(pair) == 2 {
+			all = append(all, []string{strings.TrimLeft(pair[0], " #"), pair[1]})
+		}
 	}
-	entry := func(field string) string {
-		list := strings.Join(signatures, ", ")
-		return fmt.Sprintf("  - {target: %s, signatures: [%s], %s}", yamlWord(r.Target), list, field)
-	}
-	return [][2]string{
-		{"It has a ticket, and should not fail the job:", entry(`ticket: "NAME OR URL"`)},
-		{"It is fixed, by a commit or in a version such as v1.2.3:", entry("fixed: COMMIT")},
-		{"It no longer matters:", entry(`obsolete: "REASON"`)},
-	}
-}
-
-var plainWord = regexp.MustCompile(`^[A-Za-z][\w./+-]*$`)
-
-func yamlWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return strconv.Quote(text)
+	return all
 }
 
 // Retest returns the arguments with which 'sunder repeat' tests a version that has not shown the finding, or "".

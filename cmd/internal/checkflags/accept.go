@@ -37,8 +37,7 @@ type acceptedFinding struct {
 	// Reason says why the finding is acceptable, and is shown with it. It is required, unless the entry has ticket,
 	// fixed or obsolete.
 	Reason string `yaml:"reason"`
-	// Ticket is the name or the URL of the bug's ticket. With --pass-despite, the entry then also covers further
-	// anomalies that the same checker finds in a run with one of its signatures, unless they are another known finding.
+	// Ticket is the name or the URL of the bug's ticket.
 	Ticket string `yaml:"ticket"`
 	// Obsolete says why the finding no longer matters. Such an entry tolerates nothing.
 	Obsolete string `yaml:"obsolete"`
@@ -93,7 +92,6 @@ func (e acceptedFinding) ticket() (t tracking.Ticket, err error) {
 		e.Fixed = nil
 	}
 
-	t.Whole = e.Ticket != "" || t.Settles != ""
 	e.Reason = cmp.Or(oneLine(e.Ticket+" "+e.Reason), t.Claim)
 	t.KnownBug, err = e.knownBug()
 	return t, err

@@ -23,6 +23,11 @@ const retryAfter = 20 * time.Millisecond
 // Try takes the exclusive lock of dir, or returns [ErrHeld].
 func Try(dir string) (unlock func() error, err error) { return try(dir, syscall.LOCK_EX) }
 
+// Lock takes the exclusive lock of dir, and waits while another process holds a lock.
+func Lock(ctx context.Context, dir string) (unlock func() error, err error) {
+	return acquire(ctx, dir, syscall.LOCK_EX)
+}
+
 // Share takes a lock of dir that several processes may hold together. It waits while the exclusive lock is held.
 func Share(ctx context.Context, dir string) (unlock func() error, err error) {
 	return acquire(ctx, dir, syscall.LOCK_SH)
@@ -30,7 +35,7 @@ func Share(ctx context.Context, dir string) (unlock func() error, err error) {
 
 // Wait waits until no process holds a lock of dir. A directory that does not exist is free.
 func Wait(ctx context.Context, dir string) error {
-	unlock, err := acquire(ctx, dir, syscall.LOCK_EX)
+	unlock, err := Lock(ctx, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

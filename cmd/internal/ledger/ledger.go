@@ -76,8 +76,8 @@ type Finding struct {
 	Why     string `json:"why"`
 	Command string `json:"command"`
 	Dir     string `json:"dir"`
-	// With is the signature of the first violation of that run, if that is another one. They may have one cause, so only
-	// that one is replayed.
+	// With is the signature of the first finding of its row, if that is another one. They may have one cause, so only
+	// one of them is replayed.
 	With string `json:"with,omitempty"`
 	// Replay is the smallest command that showed the finding again, or nil until it has a reproducer. It may be from
 	// an earlier run than Command.

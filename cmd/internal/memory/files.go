@@ -147,11 +147,11 @@ func (m *Memory) remove(dir string) error {
 }
 
 // storeEvidence copies the runs in dir that have become examples.
-func (m *Memory) storeEvidence(dir string, findings []tracking.Finding) (err error) {
-	for _, f := range findings {
-		for _, e := range f.Examples() {
-			if e.Dir != "" && !m.has(evidenceOf(e), reports.ResultsFile) {
-				err = errors.Join(err, m.storeRun(filepath.Join(dir, e.Dir), evidenceOf(e)))
+func (m *Memory) storeEvidence(dir string, rows tracking.Rows) (err error) {
+	for _, r := range rows {
+		for _, e := range r.Examples() {
+			if e.Dir != "" && !m.has(evidenceOf(*e), reports.ResultsFile) {
+				err = errors.Join(err, m.storeRun(filepath.Join(dir, e.Dir), evidenceOf(*e)))
 			}
 		}
 	}
@@ -182,10 +182,7 @@ func (m *Memory) storeNight(n night, dir string, r record.Result) error {
 		}
 	}
 	slices.Sort(files)
-	r.Tracked = slices.Clone(r.Tracked)
-	for i, f := range r.Tracked {
-		r.Tracked[i] = f.Stored(m.commandOf)
-	}
+	r.Rows = m.relocated(r.Rows)
 	r.List(filepath.Join("..", "..", findingsDir))
 	return m.store(n.dir(), dir, slices.Compact(files), func(to string) error {
 		if err := index.WriteSuite(to, r.Suite); err != nil {

@@ -61,11 +61,11 @@ type state struct {
 }
 
 type finding struct {
-	tracking.Finding
+	tracking.Stored
 	// Added is the night that last changed it. Before is what it was until then, or nil if it did not
 	// exist. With them, a night that is added again replaces itself.
-	Added  string            `json:"added"`
-	Before *tracking.Finding `json:"before,omitempty"`
+	Added  string           `json:"added"`
+	Before *tracking.Stored `json:"before,omitempty"`
 }
 
 // unsafe matches what a name of a file must not contain.
@@ -79,6 +79,8 @@ type Options struct {
 	Limit int64
 	// ReadOnly is set for a shard, whose merge adds the night.
 	ReadOnly bool
+	// Waiting, if set, is called if another job has locked the memory.
+	Waiting func()
 }
 
 // A Memory implements [record.Memory].
@@ -93,12 +95,12 @@ type Memory struct {
 	warnings []string
 }
 
-// Open reads and locks a memory. It does not fail, because no fault of the memory may keep a night from running:
-// [Memory.Recall] has its warnings, and [Memory.Keep] its error.
+// Open locks and reads a memory, and waits while another job has it. It does not fail, because no fault of the memory
+// may keep a night from running: [Memory.Recall] has its warnings, and [Memory.Keep] its error.
 func Open(ctx context.Context, sys record.System, path string, o Options) *Memory {
 	m := &Memory{Options: o, path: path, sys: sys, unlock: func() error { return nil }}
 	if !o.ReadOnly {
-		m.unusable = m.lock()
+		m.unusable = m.lock(ctx)
 	}
 	m.read()
 	if m.Latest == nil {
@@ -117,7 +119,7 @@ func Open(ctx context.Context, sys record.System, path string, o Options) *Memor
 
 func (m *Memory) writable() bool { return !m.ReadOnly && m.unusable == nil }
 
-func (m *Memory) lock() error {
+func (m *Memory) lock(ctx context.Context) error {
 	if err := os.MkdirAll(m.path, 0o755); err != nil {
 		return err
 	}
@@ -126,7 +128,14 @@ func (m *Memory) lock() error {
 	if !bytes.HasPrefix(page, []byte(pageStart)) && !strings.HasPrefix(pageStart, string(page)) {
 		return fmt.Errorf("its %s is not the page of a memory; give --memory a directory of its own", reports.IndexFile)
 	}
+
 	unlock, err := dirlock.Try(m.path)
+	if errors.Is(err, dirlock.ErrHeld) {
+		if m.Waiting != nil {
+			m.Waiting()
+		}
+		unlock, err = dirlock.Lock(ctx, m.path)
+	}
 	if err == nil {
 		m.unlock = unlock
 	}
@@ -175,7 +184,7 @@ func readState(path string) (s state, err error) {
 		return s, errors.New("it lacks the fields of a memory")
 	}
 	for _, f := range s.Findings {
-		for _, e := range append(f.Examples(), cmp.Or(f.Before, &f.Finding).Examples()...) {
+		for _, e := range append(f.Examples(), cmp.Or(f.Before, &f.Stored).Examples()...) {
 			if e.ID == "" || unsafe.MatchString(e.ID) {
 				return s, fmt.Errorf("%q is not the name of a run", e.ID)
 			}
@@ -187,19 +196,23 @@ func readState(path string) (s state, err error) {
 // Recall implements [record.Memory].
 func (m *Memory) Recall(dir, night string) record.Background {
 	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
-	for _, f := range m.before(night) {
-		f.Sources = slices.Clone(f.Sources)
-		b.Findings = append(b.Findings, f.Finding)
-	}
-	b.Findings = tracking.Migrated(b.Findings)
-	for _, f := range b.Findings {
-		for i, s := range f.Sources {
+	b.Rows = rowsOf(m.before(night))
+	for _, r := range b.Rows {
+		for i, s := range r.Sources {
 			if !m.isActive(s.Job) {
-				f.Sources[i].Job = ""
+				r.Sources[i].Job = ""
 			}
 		}
 	}
 	return b
+}
+
+func rowsOf(findings []finding) tracking.Rows {
+	var stored []tracking.Stored
+	for _, f := range findings {
+		stored = append(stored, f.Stored)
+	}
+	return tracking.Load(stored)
 }
 
 // before returns the findings without what a night has added to them.
@@ -209,7 +222,7 @@ func (m *Memory) before(night string) (all []finding) {
 		case f.Added != night:
 			all = append(all, f)
 		case f.Before != nil:
-			all = append(all, finding{Finding: *f.Before})
+			all = append(all, finding{Stored: *f.Before})
 		}
 	}
 	return all
@@ -244,10 +257,10 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 	}
 	m.forgetFailures(n, r.Merged)
 	m.addNight(n, named)
-	m.addFindings(r)
+	m.addFindings(r.Night, m.relocated(r.Rows))
 
 	// The state comes first, because the copies may fill the disk.
-	err := errors.Join(m.save(File), m.storeEvidence(dir, r.Tracked), m.storeLedger(dir))
+	err := errors.Join(m.save(File), m.storeEvidence(dir, r.Rows), m.storeLedger(dir))
 	if complete {
 		err = errors.Join(err, m.storeNight(n, dir, r))
 	}
@@ -279,23 +292,13 @@ func (m *Memory) save(name string) error {
 	})
 }
 
-func (m *Memory) addFindings(r record.Result) {
-	m.Findings = m.before(r.Night)
-	for _, t := range r.Tracked {
-		f := finding{Finding: t.Stored(m.commandOf), Added: r.Night}
-		same := func(old finding) bool { return old.Key() == t.Key() }
-		replaced := func(old finding) bool { return old.Target == t.Target && slices.Contains(t.Replaces, old.Signature) }
-		i := slices.IndexFunc(m.Findings, same)
-		if i < 0 {
-			i = slices.IndexFunc(m.Findings, replaced)
+// addFindings replaces the findings that a night has changed, and forgets the oldest inactive ones.
+func (m *Memory) addFindings(night string, rows tracking.Rows) {
+	m.Findings = m.before(night)
+	for _, r := range rows {
+		for i, stored := range r.Flatten() {
+			m.addFinding(finding{Stored: stored, Added: night}, r.Findings[i].Replaces)
 		}
-		if i >= 0 {
-			f.Before = new(m.Findings[i].Finding)
-			m.Findings[i] = f
-		} else {
-			m.Findings = append(m.Findings, f)
-		}
-		m.Findings = slices.DeleteFunc(m.Findings, replaced)
 	}
 
 	slices.SortStableFunc(m.Findings, func(a, b finding) int { return b.Night.Compare(a.Night) })
@@ -309,9 +312,31 @@ func (m *Memory) addFindings(r record.Result) {
 	})
 }
 
-// commandOf returns the command of one of tonight's runs, with the paths that its files have in the memory.
-func (m *Memory) commandOf(e tracking.Example) string {
-	return record.Relocate(e.Command, m.absolute(), map[string]string{e.Dir: evidenceOf(e)})
+// addFinding puts a finding after the others, in place of its earlier state and of those with its former signatures.
+func (m *Memory) addFinding(f finding, former []string) {
+	for _, name := range append([]string{f.Signature}, former...) {
+		i := slices.IndexFunc(m.Findings, func(old finding) bool { return old.Target == f.Target && old.Signature == name })
+		if i >= 0 {
+			f.Before = cmp.Or(f.Before, new(m.Findings[i].Stored))
+			m.Findings = slices.Delete(m.Findings, i, i+1)
+		}
+	}
+	m.Findings = append(m.Findings, f)
+}
+
+// relocated returns rows whose examples have left tonight's record, with the paths that their files have in the memory.
+func (m *Memory) relocated(rows tracking.Rows) (moved tracking.Rows) {
+	for _, r := range rows {
+		r = r.Clone()
+		for _, e := range r.Examples() {
+			if e.Dir != "" {
+				e.Command = record.Relocate(e.Command, m.absolute(), map[string]string{e.Dir: evidenceOf(*e)})
+				e.Dir = ""
+			}
+		}
+		moved = append(moved, r)
+	}
+	return moved
 }
 
 // absolute returns the path of the memory for a command, which may be run in any directory.

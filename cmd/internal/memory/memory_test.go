@@ -169,7 +169,7 @@ func TestTheLifeOfAFinding(t *testing.T) {
 }
 
 // requireReproducer requires that the memory has a finding's reproducer and report, and that its page names them.
-func (n *nightly) requireReproducer(t tracking.Finding) {
+func (n *nightly) requireReproducer(t tracking.Row) {
 	dir := filepath.Join(n.path, evidenceOf(t.Sources[0].Example))
 	r, err := reproducer.Read(filepath.Join(dir, reproducer.File))
 	require.NoError(n, err)
@@ -182,9 +182,9 @@ func TestAReproducerClosesItsFinding(t *testing.T) {
 	n := newNightly(t)
 	n.shrinker = recordtest.Shrinker()
 	n.repeat = &bugA
-	found := n.night(bugA, valid, valid).Tracked[0]
+	found := n.night(bugA, valid, valid).Rows[0]
 	n.requireReproducer(found)
-	require.Equal(t, 5, found.NeededRepeats, "one hit in three runs would need 57")
+	require.Equal(t, 5, found.Sources[0].Needed())
 	require.NoError(t, os.RemoveAll(n.out))
 
 	require.Equal(t, reports.Failed, n.night(valid).Worst())
@@ -213,8 +213,8 @@ func TestAnotherAnomalyOfTheSameCheckerIsNoCleanRepeat(t *testing.T) {
 	n.shrinker.Budget = 0
 	result := n.night(valid)
 	require.Equal(t, reports.Failed, result.Worst())
-	require.Equal(t, "log/a", result.Tracked[0].Signature)
-	require.Zero(t, result.Tracked[0].CleanRepeats)
+	require.Equal(t, "log/a", result.Findings[0].Signature)
+	require.Zero(t, result.Findings[0].CleanRepeats)
 	require.Equal(t, "log/a", result.Findings[1].With, "the reproducer's rate counts it as a hit")
 }
 
@@ -227,13 +227,13 @@ func TestAnotherAnomalyOfTheSameCheckerUndoesCleanRepeats(t *testing.T) {
 	n.shrinker.Budget = 0
 	n.firstRepeats = []recordtest.Run{valid, valid, valid, valid}
 	n.repeat = &slow
-	require.Equal(t, 4, n.night(valid).Tracked[0].CleanRepeats)
+	require.Equal(t, 4, n.night(valid).Findings[0].CleanRepeats)
 
 	n.firstRepeats = []recordtest.Run{{Signatures: []string{"log/b"}}}
 	n.repeat = &valid
-	found := n.night(valid).Tracked[0]
+	found := n.night(valid).Findings[1]
 	require.Equal(t, "log/a", found.Signature)
-	require.Equal(t, reports.StateOngoing, found.State, "its reproducer has just had a hit")
+	require.True(t, found.Open(), "its reproducer has just had a hit")
 	require.Zero(t, found.CleanRepeats)
 }
 
@@ -241,7 +241,7 @@ func TestAFindingThatDoesNotReproduceIsShrunkOnce(t *testing.T) {
 	n := newNightly(t)
 	n.shrinker = recordtest.Shrinker()
 	n.repeat = &slow
-	example := n.night(bugA).Tracked[0].Sources[0].Example
+	example := n.night(bugA).Rows[0].Sources[0].Example
 	require.True(t, example.Shrunk)
 	require.False(t, example.Measured)
 
@@ -257,8 +257,8 @@ func TestReproducersRunBeforeAnotherFindingIsShrunk(t *testing.T) {
 
 	n.repeat = &valid
 	result := n.night(recordtest.Run{Signatures: []string{"log/panic/f"}})
-	require.Equal(t, reports.StateClosed, result.Tracked[0].State)
-	require.True(t, result.Tracked[1].Sources[0].Example.Shrunk, "it gets the rest of the time")
+	require.Equal(t, reports.StateClosed, result.Findings[1].State)
+	require.True(t, result.Rows[1].Sources[0].Example.Shrunk, "it gets the rest of the time")
 	require.Contains(t, n.tries[1], "--nodes=3", "the reproducer runs before the other finding is shrunk")
 }
 
@@ -269,7 +269,7 @@ func TestTheMergeKeepsTheReproducerOfAShard(t *testing.T) {
 	n.ReadOnly = true
 	n.night(bugA)
 	n.ReadOnly = false
-	n.requireReproducer(n.merge(n.out).Tracked[0])
+	n.requireReproducer(n.merge(n.out).Rows[0])
 }
 
 func TestAnUnreportedTryOutlivesItsTestCase(t *testing.T) {
@@ -331,10 +331,10 @@ func TestOnlyWhatShowedAFindingCanCloseIt(t *testing.T) {
 	n.repeat = nil
 	n.series = ""
 	n.class = "another version"
-	found := n.night(bugA, valid).Tracked[0]
+	found := n.night(bugA, valid).Rows[0]
 	added := found.Sources[1]
 	require.Equal(t, n.class, added.Example.Class)
-	require.Equal(t, []int{1, 2}, []int{added.RateHits, added.RateRuns})
+	require.Zero(t, added.Needed(), "the rate of another test case does not hold here")
 }
 
 func TestAKilledNightThatIsGoneIsNamedOnce(t *testing.T) {
@@ -515,7 +515,7 @@ func TestARepeatNeedsTheFaultsOfItsExample(t *testing.T) {
 func TestARepeatNeedsTheFaultsInAnOldExamplesHistory(t *testing.T) {
 	const stored = "../compat/testdata/releases/8b19a79/run/register-invalid"
 	n := newNightly(t)
-	found := n.night(bugA, bugA, bugA, bugA, bugA).Tracked[0]
+	found := n.night(bugA, bugA, bugA, bugA, bugA).Rows[0]
 	example := filepath.Join(n.path, evidenceOf(found.Sources[0].Example))
 	require.NoError(t, os.RemoveAll(example))
 	require.NoError(t, os.CopyFS(example, os.DirFS(stored)))

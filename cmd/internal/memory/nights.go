@@ -20,6 +20,8 @@ type night struct {
 	Started time.Time              `json:"started"`
 	Status  reports.Status         `json:"status"`
 	Counts  map[reports.Status]int `json:"counts"`
+	// Accepted counts the runs that have passed only because of a ticket.
+	Accepted int `json:"accepted,omitempty"`
 	// Cases has the worst status of each class of test cases.
 	Cases map[string]reports.Status `json:"cases,omitempty"`
 	// Pending is the job's directory, relative to the memory, until the night is complete.
@@ -50,6 +52,9 @@ func nightOf(s reports.Suite, searched record.Tally) night {
 			}
 			if isCase || o.Part || searched.Runs() == 0 {
 				n.Counts[status]++
+			}
+			if isCase && status == reports.Passed && o.Signatures != "" {
+				n.Accepted++
 			}
 		}
 	}
@@ -155,6 +160,16 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 	r.Background = m.Recall(dir, r.Result().Night)
 	r.Background.Tickets = told.Tickets
 	return m.Keep(dir, r.Result(), true)
+}
+
+// LastStatus returns the status of a job's latest night. A job without one counts as passed.
+func (m *Memory) LastStatus(job string) reports.Status {
+	for _, n := range slices.Backward(m.Nights) {
+		if n.Name == job {
+			return n.Status
+		}
+	}
+	return reports.Passed
 }
 
 // isActive reports whether a job has run lately, alone or merged with others.

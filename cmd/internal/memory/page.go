@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -69,21 +70,17 @@ func (m *Memory) writePage(w io.Writer) error {
 		SizeMiB: float64(m.size()) / (1 << 20), LimitMiB: float64(m.Limit) / (1 << 20),
 		Script: script, ScriptHash: scriptHash,
 	}
-	var all, current, ended []tracking.Finding
-	for _, f := range m.Findings {
-		all = append(all, f.Finding)
-	}
-	for _, f := range tracking.Migrated(all) {
-		justClosed := f.State == reports.StateClosed && m.nightsSince(f.Night) < recentNights
-		if f.Ended() && !justClosed {
-			ended = append(ended, f)
+	var current, ended tracking.Rows
+	for _, r := range rowsOf(m.Findings) {
+		justClosed := r.State == tracking.Closed && m.nightsSince(r.Night) < recentNights
+		if r.State.Open() || justClosed {
+			current = append(current, r)
 		} else {
-			current = append(current, f)
+			ended = append(ended, r)
 		}
 	}
-	p.Findings = m.listing(current)
-	p.Ended = m.listing(ended)
-	p.Omitted = len(current) - len(p.Findings)
+	p.Findings, p.Omitted = m.listing(current)
+	p.Ended, _ = m.listing(ended)
 
 	for _, name := range slices.Sorted(maps.Keys(m.Latest)) {
 		p.Jobs = append(p.Jobs, m.job(m.Latest[name]))
@@ -104,15 +101,19 @@ func (m *Memory) nightsSince(t time.Time) (most int) {
 	return most
 }
 
-func (m *Memory) listing(findings []tracking.Finding) []reports.SuiteFinding {
-	listed := tracking.Listing(findings, findingsDir)
-	listed = listed[:min(len(listed), maxRows)]
+// listing returns the first findings of some rows, and the number of the others.
+func (m *Memory) listing(rows tracking.Rows) (listed []reports.SuiteFinding, omitted int) {
+	all := tracking.Listing(rows, findingsDir)
+	listed = all[:min(len(all), maxRows)]
 	for i, f := range listed {
 		if !m.has(f.Dir, reports.HTMLFile) {
 			listed[i].Dir = ""
 		}
+		if !m.has(f.Reproducer, reproducer.File) {
+			listed[i].Reproducer = ""
+		}
 	}
-	return listed
+	return listed, len(all) - len(listed)
 }
 
 // overdue returns when the next of some nights is missing: half as late again as after the longest of their recent

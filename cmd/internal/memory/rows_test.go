@@ -36,7 +36,7 @@ func rows(r record.Result) (all []string) {
 }
 
 func ticket(signatures ...string) tracking.Ticket {
-	return tracking.Ticket{Whole: true, KnownBug: history.KnownBug{About: "https://example.org/7", Target: "raft", Signatures: signatures}}
+	return tracking.Ticket{KnownBug: history.KnownBug{About: "https://example.org/7", Target: "raft", Signatures: signatures}}
 }
 
 func fixed(commit string, signatures ...string) tracking.Ticket {
@@ -124,7 +124,7 @@ func TestARowClosesOnlyWhenEachSourceIsClean(t *testing.T) {
 	n.shrinker = recordtest.Shrinker()
 	n.repeat = &valid
 	n.repeatOf = map[string]recordtest.Run{"old": on("v1.0.0", bugA), "new": on("v2.0.0", bugA)}
-	sources := n.night(on("v1.0.0", bugA), on("v2.0.0", bugA)).Tracked[0].Sources
+	sources := n.night(on("v1.0.0", bugA), on("v2.0.0", bugA)).Rows[0].Sources
 	require.Equal(t, sources[0].Example.ID, sources[1].Example.ID, "one reproducer serves both")
 	require.Equal(t, 6, sources[1].RepeatHits, "and it was checked on the second")
 
@@ -143,11 +143,11 @@ func TestAReproducerThatMissesALiveBugIsReplaced(t *testing.T) {
 	n := newNightly(t)
 	n.shrinker = recordtest.Shrinker()
 	n.repeat = &bugA
-	first := n.night(bugAB).Tracked[0].Sources[0].Example
+	first := n.night(bugAB).Rows[0].Sources[0].Example
 
 	n.shrinker.Budget = 0
 	n.repeat = &valid // one of two bugs was fixed
-	s := n.night(shows("log/b")).Tracked[0].Sources[0]
+	s := n.night(shows("log/b")).Rows[0].Sources[0]
 	require.NotEqual(t, first.ID, s.Example.ID)
 	require.Equal(t, "log/b", s.Example.Signature)
 	require.Greater(t, s.Needed(), 5)
@@ -342,12 +342,12 @@ func TestAFindingOfATargetThatIsGoneBecomesObsolete(t *testing.T) {
 func TestAnExampleThatCannotBeRunIsReplaced(t *testing.T) {
 	n := newNightly(t)
 	n.repeat = &bugA
-	first := n.night(bugA).Tracked[0].Sources[0].Example.ID
+	first := n.night(bugA).Rows[0].Sources[0].Example.ID
 	n.planErr = errors.New("its reproducer is lost")
 	for range 8 {
 		require.Equal(t, reports.StateOngoing, n.night(valid).Findings[0].State)
 	}
-	require.NotEqual(t, first, n.night(bugA).Tracked[0].Sources[0].Example.ID)
+	require.NotEqual(t, first, n.night(bugA).Rows[0].Sources[0].Example.ID)
 }
 
 func TestANightThatCouldNotStart(t *testing.T) {

@@ -15,6 +15,8 @@ type Background struct {
 	tracking.Known
 	// Accepted has the reasons by signature, in place of the tickets, in the records of release e9c5298d.
 	Accepted map[string]string `json:"accepted,omitempty"`
+	// OfSuite says that the suite's file has named the file of the tickets, so that they also apply to its merge.
+	OfSuite bool `json:"of_suite,omitempty"`
 	// Evidence is the directory of the remembered runs, relative to the record. It is empty if there is no memory.
 	Evidence string   `json:"evidence,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
@@ -29,13 +31,10 @@ func (b *Background) migrate() {
 	b.Accepted = nil
 }
 
-// counts reports whether one of the violations of a run fails the job.
-func (b Background) counts(e End, v Violation) bool { return b.Reason(e.Server, v, e.Violations) == "" }
-
 // apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has
 // without them, except that a checker may have stopped at one. The violations remain, so the run stays invalid.
 func (b Background) apply(e End) End {
-	counts := func(v Violation) bool { return b.counts(e, v) }
+	counts := func(v Violation) bool { return b.Reason(e.Server, v) == "" }
 	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {
 		return e
 	}

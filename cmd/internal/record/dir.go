@@ -25,10 +25,12 @@ type Memory interface {
 	Keep(dir string, r Result, complete bool) error
 }
 
-// Nights connects a job to those of other nights. All fields may be nil.
+// Nights connects a job to those of other nights. All fields may be zero.
 type Nights struct {
 	Memory  Memory
 	Tickets []tracking.Ticket
+	// OfSuite is that of [Background].
+	OfSuite bool
 }
 
 // A Dir is the locked directory of a job. Once the job has started, its methods may be called concurrently.
@@ -120,6 +122,7 @@ func (d *Dir) recall(r Record) (b Background) {
 		b = d.Nights.Memory.Recall(d.Path, r.night())
 	}
 	b.Tickets = d.Nights.Tickets
+	b.OfSuite = d.Nights.OfSuite
 	return b
 }
 

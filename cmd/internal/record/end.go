@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -212,7 +213,7 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 
 // countsAsHit reports whether the attempt runs a finding's reproducer, whose rate counts one of some signatures.
 func (a Attempt) countsAsHit(finding string, signatures []string) bool {
-	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return reproducer.SameBug(finding, s) })
+	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return signature.Related(finding, s) })
 }
 
 // outdated returns the warnings about the signatures of earlier releases that the run expected or accepted.
@@ -313,7 +314,8 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 
 	ignored := history.KnownBug{Signatures: a.Ignored}
 	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
-		return slices.ContainsFunc(v.Names(), ignored.Causes) || v.Expected && (a.Role == Repeat || a.Role == Replay)
+		isIgnored := ignored.Causes(v.Signature) || v.Names().FormerlyListed(ignored.Causes)
+		return isIgnored || v.Expected && (a.Role == Repeat || a.Role == Replay)
 	})
 	a.End = &end
 	return a

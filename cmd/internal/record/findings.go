@@ -18,15 +18,23 @@ import (
 
 // night collects the attempts of a record, each with the end that counts.
 type night struct {
-	runs    []tracking.Run
-	caveats Tally
+	// runs and attempts have an element for each, whose index is the run's Number.
+	runs     []tracking.Run
+	attempts []groupAttempt
+	groups   []*searches
+	caveats  Tally
 }
 
-func (n *night) add(j Job, a Attempt) {
+type groupAttempt struct {
+	Attempt
+	group *searches
+}
+
+func (n *night) add(group *searches, j Job, a Attempt) {
 	e := a.End
 	run := tracking.Run{
-		Started: a.Started, Server: e.Server, Judged: e.Status == reports.Passed || len(e.Violations) > 0,
-		Source: a.Source, Of: a.Example, Unacceptable: e.Status == reports.Failed && e.Excused == nil,
+		Number: len(n.runs), Carried: a.Carried, Started: a.Started, Server: e.Server, Source: a.Source, Of: a.Example,
+		Judged: e.Status == reports.Passed || len(e.Violations) > 0, Unacceptable: e.Excused == nil,
 	}
 	run.Example = tracking.Example{
 		ID: fmt.Sprintf("%s-%d", a.Started.UTC().Format("20060102T150405.000000"), a.Number), Dir: a.Dir,
@@ -56,14 +64,15 @@ func (n *night) add(j Job, a Attempt) {
 		run.Deployment = e.Deployment
 	}
 	n.runs = append(n.runs, run)
+	n.attempts = append(n.attempts, groupAttempt{a, group})
 }
 
 func describeRepeat(run *tracking.Run, a Attempt) {
 	run.Kind = tracking.Repeat
 	run.Sought = a.Sought
-	run.Lacks = a.End.Lacks
-	run.Blind = a.End.Obstacle()
-	run.Troubled = a.End.Troubled() && !a.End.Unfinished
+	run.RuledOut = a.End.Lacks
+	run.Inconclusive = a.End.Obstacle()
+	run.Abnormal = a.End.Troubled() && !a.End.Unfinished
 }
 
 // Obstacle says why a repeat that is neither clean nor a hit proves nothing. It is empty if it was interrupted.
@@ -102,8 +111,7 @@ func describeTry(run *tracking.Run, a Attempt, remarks []Remark) {
 // track adds the findings to the result of a record.
 func (n *night) track(r Record, result *Result) {
 	tonight := tracking.Night{
-		Known: r.Background.Known, Remembered: r.Background.Evidence != "", Runs: n.runs,
-		Started: result.Started, Done: result.Done, Reports: result.Parts == 0,
+		Known: r.Background.Known, Runs: n.runs, Started: result.Started, Done: result.Done, Reports: result.Parts == 0,
 	}
 	for _, j := range r.Jobs {
 		tonight.Obstacles = append(tonight.Obstacles, j.Obstacles...)
@@ -116,91 +124,68 @@ func (n *night) track(r Record, result *Result) {
 	result.Merged = r.Merged
 	result.Series = strings.Join(tonight.Jobs, "+")
 
-	result.Tracked = tonight.Track()
+	result.Rows = tonight.Track()
 	result.List(r.Background.Evidence)
-	result.joinOutcomes()
+	for _, group := range slices.Backward(n.groups) {
+		result.Outcomes = slices.Insert(result.Outcomes, group.place, n.outcomesOf(group, result.Rows)...)
+	}
 	result.addRecovered()
 }
 
 // List sets the findings that the outputs show. evidence is the directory of the remembered runs.
 func (r *Result) List(evidence string) {
-	own := slices.DeleteFunc(slices.Clone(r.Tracked), func(f tracking.Finding) bool { return f.Foreign })
+	own := slices.DeleteFunc(slices.Clone(r.Rows), func(row tracking.Row) bool { return row.OtherJobs })
 	r.Findings = tracking.Listing(own, evidence)
 }
 
-// rowsOf returns the keys of the leaders of an outcome's findings. leaders has those by the keys of all findings.
-func rowsOf(o reports.Outcome, leaders map[string]string) (rows []string) {
-	for signature := range strings.FieldsSeq(o.Signatures) {
-		if leader, ok := leaders[tracking.TargetOf(o.Server)+" "+signature]; ok {
-			rows = append(rows, leader)
+// outcomesOf returns an outcome for each finding of a search, and for each that fails a suite only in its repeats.
+func (n *night) outcomesOf(group *searches, rows tracking.Rows) (outcomes []reports.Outcome) {
+	for _, row := range rows {
+		for _, f := range row.Findings {
+			var hits []tracking.Hit
+			caseHasFailed := false
+			for _, h := range f.Tonight {
+				if a := n.attempts[h.Run.Number]; a.Role == OfCase || a.Role == Unplanned {
+					caseHasFailed = caseHasFailed || h.Fails
+				} else if a.group == group {
+					hits = append(hits, h)
+				}
+			}
+			if len(hits) == 0 {
+				continue
+			}
+
+			o := group.outcomeOf(n.attempts[hits[0].Run.Number].Attempt, hits)
+			if group.plan.Kind == Search || o.Status == reports.Failed && !caseHasFailed {
+				outcomes = append(outcomes, o)
+			}
 		}
 	}
-	return rows
+	slices.SortStableFunc(outcomes, func(a, b reports.Outcome) int { return strings.Compare(a.Name, b.Name) })
+	return outcomes
 }
 
-func (r *Result) leaders() map[string]string {
-	leaders := map[string]string{}
-	for _, f := range r.Tracked {
-		leaders[f.Key()] = f.Target + " " + cmp.Or(f.With, f.Signature)
-	}
-	return leaders
-}
-
-// joinOutcomes leaves each row one outcome of the class of findings, and none if a test case has failed for it.
-func (r *Result) joinOutcomes() {
-	leaders := r.leaders()
-	failedCase := map[string]bool{}
-	for _, o := range r.Outcomes {
-		for _, row := range rowsOf(o, leaders) {
-			failedCase[row] = failedCase[row] || o.Status == reports.Failed && o.Class != FindingsClass
-		}
-	}
-
-	var joined []reports.Outcome
-	places := map[string]int{}
-	for _, o := range r.Outcomes {
-		rows := rowsOf(o, leaders)
-		if o.Class != FindingsClass || o.Name != o.Signatures || len(rows) == 0 {
-			joined = append(joined, o)
-			continue
-		}
-
-		key := o.Suite + " " + rows[0]
-		switch i, placed := places[key]; {
-		case failedCase[rows[0]] && !strings.HasPrefix(o.Suite, SearchPrefix):
-		case !placed:
-			places[key] = len(joined)
-			joined = append(joined, o)
-		case strings.HasSuffix(rows[0], " "+o.Name): // the leader
-			joined[i] = together(o, joined[i])
-		default:
-			joined[i] = together(joined[i], o)
-		}
-	}
-	r.Outcomes = joined
-}
-
-// together returns the worse of two outcomes of findings, or else the first, with the signatures of both.
-func together(a, b reports.Outcome) reports.Outcome {
-	o := worse(a, b)
-	o.Signatures = a.Signatures + " " + b.Signatures
-	return o
-}
-
-// addRecovered fails the night for each row that only a killed night has shown.
+// addRecovered fails the night for each finding that only a killed night has shown.
 func (r *Result) addRecovered() {
-	leaders := r.leaders()
-	for _, f := range r.Tracked {
-		hasFailed := func(o reports.Outcome) bool {
-			return o.Status == reports.Failed && slices.Contains(rowsOf(o, leaders), f.Key())
+	for _, row := range r.Rows {
+		for _, f := range row.Findings {
+			if f.Recovered && !slices.ContainsFunc(f.Tonight, func(h tracking.Hit) bool { return h.Fails }) {
+				r.Outcomes = append(r.Outcomes, reports.Outcome{
+					Name: f.Signature, Class: FindingsClass, Status: reports.Failed, Expect: string(reports.ExpectValid),
+					Why: "From an earlier night, which did not finish: " + f.Example.Sentence, Command: f.Example.Command,
+					Server: f.Last.Server, Signatures: f.Signature,
+				})
+			}
 		}
-		if !f.Recovered || slices.ContainsFunc(r.Outcomes, hasFailed) {
-			continue
-		}
-		r.Outcomes = append(r.Outcomes, reports.Outcome{
-			Name: f.Signature, Class: FindingsClass, Status: reports.Failed, Expect: string(reports.ExpectValid),
-			Why: "From an earlier night, which did not finish: " + f.Sentence, Command: f.Command,
-			Server: f.Last.Server, Signatures: f.Signature,
-		})
 	}
+}
+
+// targets returns the targets of a whole night, or nil if it may test others.
+func (n *night) targets(r Result) (all []string) {
+	for _, run := range n.runs {
+		if name := tracking.TargetOf(run.Server); name != "" && r.Done && r.Parts == 0 && !r.Partial {
+			all = append(all, name)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all)))
 }

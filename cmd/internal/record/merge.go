@@ -149,6 +149,12 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, 
 		merged.Jobs[0].Started = time.Now()
 	}
 	merged.Background = d.recall(merged)
+	for _, p := range parts {
+		if p.Background.OfSuite && d.Nights.Tickets == nil {
+			merged.Background.Tickets = append(merged.Background.Tickets, p.Background.Tickets...)
+			merged.Background.OfSuite = true
+		}
+	}
 
 	// The results come first, because copying takes long and may fill the disk. Only their second write must succeed.
 	d.record = merged

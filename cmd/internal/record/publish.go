@@ -162,6 +162,7 @@ func (d *Dir) report(failure error, show func(Result)) Result {
 
 	if memoryErr := d.remember(true); memoryErr != nil {
 		d.failures = append(d.failures, Problem("memory", memoryErr))
+		_ = d.remember(true) // its page may have been written, and must not stay green
 		err = d.publish()
 	}
 

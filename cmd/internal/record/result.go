@@ -20,10 +20,8 @@ type Result struct {
 	Night, Series string
 	// Partial and Merged are those of its plans and its record.
 	Partial, Merged bool
-	// Tracked has the findings as a memory keeps them.
-	Tracked []tracking.Finding
-	// Searched has the findings of searches and repeats.
-	Searched []Finding
+	// Rows has the findings as a memory keeps them.
+	Rows tracking.Rows
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
 	Inconclusive []reports.Outcome
 	// Tally counts the runs of the last search and its shards.
@@ -69,12 +67,12 @@ func (r Record) Result() Result {
 
 	result.Night = r.night()
 	tonight.track(r, &result)
-	if repeats := r.Background.Evidence != "" && len(result.Tracked) > 0; repeats && !result.Done && r.Has(Suite) {
+	if repeats := r.Background.Evidence != "" && len(result.Rows) > 0; repeats && !result.Done && r.Has(Suite) {
 		result.Outcomes = append(result.Outcomes, reports.Outcome{
 			Name: "repeats of findings", Class: "repeats", Part: true, Status: reports.NotRun, Why: whyNotRun[Running],
 		})
 	}
-	result.Warnings = append(result.Warnings, r.warningsOf(result.Tracked)...)
+	result.Warnings = append(result.Warnings, r.warningsOf(result.Rows, tonight.targets(result))...)
 	result.Caveats = tonight.caveats.Caveats
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
@@ -82,8 +80,8 @@ func (r Record) Result() Result {
 }
 
 // warningsOf returns a warning for each signature of an earlier release that has matched a crash, and for each ticket
-// that covers more than it seems to.
-func (r Record) warningsOf(tracked []tracking.Finding) (warnings []string) {
+// that covers more or less than it seems to. targets are those that the jobs test.
+func (r Record) warningsOf(rows tracking.Rows, targets []string) (warnings []string) {
 	formerly := map[string][]string{}
 	for _, j := range r.Jobs {
 		for _, a := range j.Attempts {
@@ -101,12 +99,14 @@ func (r Record) warningsOf(tracked []tracking.Finding) (warnings []string) {
 		accepted = append(accepted, t.Signatures...)
 	}
 	warnings = append(warnings, reports.Outdated(accepted, formerly)...)
-	warnings = append(warnings, r.Background.TooBroad(tracked)...)
+	warnings = append(warnings, r.Background.Doubts(rows, targets)...)
 
-	for _, t := range tracked {
-		for _, former := range t.Replaces {
-			warning := fmt.Sprintf("the finding %s of an earlier release continues as %s", former, t.Signature)
-			warnings = append(warnings, warning)
+	for _, row := range rows {
+		for _, f := range row.Findings {
+			for _, former := range f.Replaces {
+				warning := fmt.Sprintf("the finding %s of an earlier release continues as %s", former, f.Signature)
+				warnings = append(warnings, warning)
+			}
 		}
 	}
 	slices.Sort(warnings)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
@@ -26,19 +25,6 @@ const MaxExamples = 10
 // carriedLabel begins the description of what a search has taken over.
 const carriedLabel = "From an earlier search in this directory. "
 
-// A Finding is all violations of a search that have one signature.
-type Finding struct {
-	Violation
-	// Runs counts the runs that had it, and Carried those of them that an earlier search made.
-	Runs, Carried int
-	First, Last   time.Time
-	// Attempt is the first one that had it. With is the first signature that was new in that, if it is another one.
-	Attempt Attempt
-	With    string
-	// fails says that some run with it does not pass despite it.
-	fails bool
-}
-
 // searches computes the part of a result that comes from the runs of a search and its shards, and from repeats.
 type searches struct {
 	plan     Plan
@@ -46,10 +32,11 @@ type searches struct {
 	// tonight receives every attempt, with the end that counts.
 	tonight *night
 	// inBase has the signatures that the base has shown, at any time and in any shard.
-	inBase   map[string]bool
-	remarks  []Remark
-	rates    []rate
-	findings map[string]*Finding
+	inBase  map[string]bool
+	remarks []Remark
+	rates   []rate
+	// place is the index in the result's outcomes at which those of its findings belong.
+	place int
 	// inconclusive has all runs that are unknown or have an error, and counted has those that are not forgiven.
 	inconclusive, counted []reports.Outcome
 	numbers               map[reports.Status]int
@@ -59,7 +46,7 @@ type searches struct {
 func newSearches(g group, accepted Background, tonight *night) *searches {
 	s := &searches{
 		plan: g.plan(), accepted: accepted, tonight: tonight, rates: ratesOf(slices.Concat(g...)),
-		inBase: map[string]bool{}, findings: map[string]*Finding{}, numbers: map[reports.Status]int{},
+		inBase: map[string]bool{}, numbers: map[reports.Status]int{},
 	}
 	for _, j := range slices.Concat(g...) {
 		maps.Copy(s.inBase, j.InBase())
@@ -124,7 +111,7 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 				a.End = new(s.accepted.apply(a.End.Without(s.inBase)))
 				s.addAttempt(a, &tally)
 			}
-			s.tonight.add(j, a)
+			s.tonight.add(s, j, a)
 		}
 	}
 
@@ -159,7 +146,6 @@ func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
 		ofShard.add(*a.End)
 		s.tally.add(*a.End)
 	}
-	s.addViolations(a)
 
 	o := a.outcome(s.plan.extraCase("", ""))
 	inconclusive := o.Status == reports.Unknown || o.Status == reports.Broken
@@ -186,43 +172,10 @@ func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
 	s.inconclusive = append(s.inconclusive, o)
 }
 
-func (s *searches) addViolations(a Attempt) {
-	with := ""
-	for _, v := range a.End.Violations {
-		f := s.findings[v.Signature]
-		replayed := f != nil && a.Role == Replay
-		if f == nil {
-			f = &Finding{Violation: v, First: a.Started, Attempt: a, With: with}
-			s.findings[v.Signature] = f
-			with = cmp.Or(with, v.Signature)
-		}
-		f.fails = f.fails || s.accepted.counts(*a.End, v) || a.End.Excused == nil
-		if replayed {
-			continue
-		}
-		f.Runs++
-		if a.Carried {
-			f.Carried++
-		}
-		if a.Started.After(f.Last) {
-			f.Last = a.Started
-		}
-	}
-}
-
-// addTo adds the findings and the inconclusive runs to a result.
+// addTo adds the inconclusive runs to a result. The findings follow once all groups are known.
 func (s *searches) addTo(r *Result) {
-	for _, signature := range slices.Sorted(maps.Keys(s.findings)) {
-		f := *s.findings[signature]
-		if remark, ok := s.remark(signature, OfBase); ok {
-			f.Why = strings.TrimSuffix(f.Why, ".") + ". " + remark.Text
-		}
-		r.Searched = append(r.Searched, f)
-		if s.plan.Kind == Search || f.fails {
-			r.Outcomes = append(r.Outcomes, s.outcomeOf(f))
-		}
-	}
-
+	s.place = len(r.Outcomes)
+	s.tonight.groups = append(s.tonight.groups, s)
 	s.addRates(r)
 
 	examples := map[checking.Reason]int{}
@@ -247,23 +200,27 @@ func (s *searches) remark(signature string, role Role) (Remark, bool) {
 	return Remark{}, false
 }
 
-// outcomeOf returns the failed test case that stands for a finding.
-func (s *searches) outcomeOf(f Finding) reports.Outcome {
-	o := f.Attempt.outcome(s.plan.extraCase(f.Signature, FindingsClass))
+// outcomeOf returns the test case that stands for some hits of a finding. first is the attempt of the first.
+func (s *searches) outcomeOf(first Attempt, hits []tracking.Hit) reports.Outcome {
+	v := hits[0].Violation
+	o := first.outcome(s.plan.extraCase(v.Signature, FindingsClass))
 	o.Status = reports.Failed
 	o.Reason = ""
-	o.Signatures = f.Signature
-	o.Why = fmt.Sprintf("In %s: %s", prose.Count(f.Runs, "run"), f.Why)
-	if !f.fails {
+	o.Signatures = v.Signature
+	o.Why = fmt.Sprintf("In %s: %s", prose.Count(len(hits), "run"), v.Why)
+	if !slices.ContainsFunc(hits, func(h tracking.Hit) bool { return h.Fails }) {
 		o.Status = reports.Passed
 		o.Why = "Invalid, but accepted. " + o.Why
 	}
-	if f.Carried == f.Runs {
+	if !slices.ContainsFunc(hits, func(h tracking.Hit) bool { return !h.Run.Carried }) {
 		o.Why = carriedLabel + o.Why
 	}
-	if remark, ok := s.remark(f.Signature, Replay); ok {
-		o.Why = strings.TrimSuffix(o.Why, ".") + ". " + remark.Text
-		o.Command = cmp.Or(remark.Command, o.Command)
+
+	for _, role := range []Role{OfBase, Replay} {
+		if remark, ok := s.remark(v.Signature, role); ok {
+			o.Why = strings.TrimSuffix(o.Why, ".") + ". " + remark.Text
+			o.Command = cmp.Or(remark.Command, o.Command)
+		}
 	}
 	return o
 }

@@ -21,8 +21,8 @@ import (
 // Share is the default share of repeats: one part of a night's time in so many.
 const Share = 5
 
-// A source that has shown tonight cannot become clean. It is repeated, at most measuringRepeats times, to check that
-// its reproducer still works or, if it has none, until its example has measuredHits.
+// A source that has shown tonight cannot become clean, and neither can one without a rate. Such a source is repeated at
+// most measuringRepeats times a night: until its example has measuredHits, or to check that its reproducer still works.
 const (
 	measuredHits     = 3
 	measuringRepeats = 10
@@ -63,7 +63,7 @@ type Run struct {
 // A turn is a source of a row, and what the night has done for it.
 type turn struct {
 	tracking.Source
-	row tracking.Finding
+	row tracking.Row
 	*effort
 }
 
@@ -78,7 +78,7 @@ func (r Repeater) Run(ctx context.Context, d *record.Dir) error {
 	deadline := time.Now().Add(r.Budget)
 	efforts := map[string]*effort{}
 	for ctx.Err() == nil {
-		due := dueTurns(d.Result().Tracked, efforts)
+		due := dueTurns(d.Result().Rows, efforts)
 		if len(due) == 0 {
 			break
 		}
@@ -90,14 +90,14 @@ func (r Repeater) Run(ctx context.Context, d *record.Dir) error {
 }
 
 // dueTurns returns the sources that the night should repeat again. efforts has an entry for each.
-func dueTurns(findings []tracking.Finding, efforts map[string]*effort) (due []turn) {
-	for _, f := range findings {
-		for _, s := range f.Sources {
-			key := f.Key() + " " + s.ID
+func dueTurns(rows tracking.Rows, efforts map[string]*effort) (due []turn) {
+	for _, row := range rows {
+		for _, s := range row.Sources {
+			key := s.ID + " " + s.Example.Signature
 			if efforts[key] == nil {
 				efforts[key] = &effort{}
 			}
-			if t := (turn{s, f, efforts[key]}); s.Due && !t.over && t.needsRepeat() {
+			if t := (turn{s, row, efforts[key]}); s.Due && !t.over && t.needsRepeat() {
 				due = append(due, t)
 			}
 		}
@@ -107,14 +107,15 @@ func dueTurns(findings []tracking.Finding, efforts map[string]*effort) (due []tu
 
 func (t turn) needsRepeat() bool {
 	switch {
-	case t.row.State == reports.StateFixed: // the first looks for a return
-		return !t.Hit && (t.made == 0 || t.Unproven() && t.made < reproducer.LeastClean)
-	case t.row.Ended():
+	case t.row.State == tracking.Settled: // the first looks for a return
+		isFixed := t.row.Claim.Settles == reports.StateFixed
+		return isFixed && !t.Hit && (t.made == 0 || !t.IsClean() && t.made < reproducer.LeastClean)
+	case !t.row.State.Open():
 		return false
-	case !t.Hit:
-		return t.Unproven()
+	case !t.Hit && t.RepeatHits > 0:
+		return !t.IsClean()
 	case t.Example.Measured:
-		return !t.Confirmed && t.made < measuringRepeats
+		return (!t.Confirmed || t.RepeatHits < measuredHits) && t.made < measuringRepeats
 	}
 	return t.RepeatHits < measuredHits && t.made < measuringRepeats
 }
@@ -134,16 +135,16 @@ func (t turn) compare(other turn) int {
 func (r *Repeater) take(ctx context.Context, d *record.Dir, t turn, deadline time.Time) error {
 	dir := filepath.Join(d.Path, t.Example.Path(d.Record().Background.Evidence))
 	toShrink := min(time.Until(deadline), r.Shrinker.Budget)
-	mayCloseSoon := !t.Hit && t.Needed() <= measuringRepeats // if the bug is gone, shrinking would be in vain
-	mayShrink := !t.Example.Shrunk && !t.shrunk && !t.row.Ended() && !mayCloseSoon && toShrink >= leastToShrink
+	// If the bug is gone, shrinking would be in vain.
+	mayCloseSoon := !t.Hit && t.RepeatHits > 0 && t.Needed() <= measuringRepeats
+	mayShrink := !t.Example.Shrunk && !t.shrunk && t.row.State.Open() && !mayCloseSoon && toShrink >= leastToShrink
 
 	obstacle := tracking.Obstacle{Source: t.ID, Target: t.row.Target, Signature: t.Example.Signature}
 	switch run, err := r.Plan(t.row.Target, t.Source, dir); {
 	case errors.Is(err, ErrOtherShard):
 	case errors.Is(err, ErrNoTarget):
 		obstacle.Cause = tracking.Untested
-		obstacle.Why = fmt.Sprintf("%s no longer tests %s; after %d such nights it is obsolete",
-			d.Job().SeriesName(), t.row.Target, tracking.MostUntested)
+		obstacle.Why = fmt.Sprintf("%s no longer tests %s", d.Job().SeriesName(), t.row.Target)
 	case err != nil:
 		obstacle.Cause = tracking.Unusable
 		obstacle.Why = "it cannot be repeated: " + err.Error()
@@ -246,6 +247,6 @@ func (t turn) add(end record.End) (result string) {
 
 func (r *Repeater) ended(t turn, result string) {
 	if r.Ended != nil {
-		r.Ended(t.row.Signature, result)
+		r.Ended(t.Example.Signature, result)
 	}
 }

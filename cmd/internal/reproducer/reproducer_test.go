@@ -123,20 +123,3 @@ func TestPathsNeedNoWorkingDirectory(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "kv.yaml", r.Target, "the working directory comes first")
 }
-
-func TestSameBug(t *testing.T) {
-	for _, c := range []struct {
-		a, b string
-		same bool
-	}{
-		{"linear/stale-read", "linear/reverted-value", true},
-		{"linear/stale-read", "kv/stale-read", false},
-		{"log/panic/nil-dereference/get", "log/panic/nil-dereference/get", true},
-		{"log/panic/nil-dereference/get", "log/panic/nil-dereference/put", false},
-		{"recovery/no-restart/open-wal", "recovery/no-restart/open-db", false},
-		{"recovery/no-restart/open-wal", "recovery/no-recovery", false},
-	} {
-		require.Equal(t, c.same, SameBug(c.a, c.b), "%s and %s", c.a, c.b)
-		require.Equal(t, c.same, SameBug(c.b, c.a), "%s and %s", c.b, c.a)
-	}
-}

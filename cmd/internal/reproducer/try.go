@@ -13,6 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -32,7 +33,7 @@ type Tester struct {
 	Pin []string
 	// Check, if set, validates the arguments of a run, and returns [Reproducer].Needs.
 	Check func(args []string) (needs []string, err error)
-	// Exact counts only the very signature of a finding, and not all of [SameBug].
+	// Exact counts only the very signature of a finding, and not all that are [signature.Related].
 	Exact bool
 	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.
 	KeepInconclusive bool
@@ -72,21 +73,6 @@ func (t Try) String() string {
 		return "did not show it, but found " + prose.List(t.found)
 	}
 	return "clean"
-}
-
-// SameBug reports whether a violation counts as the finding with a signature. One bug can give several anomalies, so
-// any of the same checker does. But crashes in different places are different bugs, unless the finding leaves out the
-// place.
-func SameBug(finding, signature string) bool {
-	cause := func(signature string) string {
-		checker, rest, _ := strings.Cut(signature, "/")
-		anomaly, _, _ := strings.Cut(rest, "/")
-		if anomaly == checking.Panic || anomaly == "no-restart" {
-			return signature
-		}
-		return checker
-	}
-	return cause(finding) == cause(signature) || strings.HasPrefix(signature, finding+"/")
 }
 
 // WholeLoad is the argument of [Tester].Pin with which a hit does not end the load, so that all findings can show.
@@ -196,12 +182,12 @@ func (t Tester) hitIn(s reports.Summary, finding string) (hit string) {
 	if len(signatures) == 0 { // a checker without signatures stands for its own
 		signatures = s.Violated
 	}
-	for _, signature := range signatures {
-		if signature == finding || slices.Contains(s.Formerly[signature], finding) {
-			return signature
+	for _, found := range signatures {
+		if (signature.Names{Current: found, Former: s.Formerly[found]}).Has(finding) {
+			return found
 		}
-		if hit == "" && (finding == "" || !t.Exact && SameBug(finding, signature)) {
-			hit = signature
+		if hit == "" && (finding == "" || !t.Exact && signature.Related(finding, found)) {
+			hit = found
 		}
 	}
 	return hit
@@ -247,13 +233,14 @@ func (t *Tester) noteOthers(r Reproducer, dir string, s *reports.Summary) (first
 	if t.Others == nil {
 		t.Others = map[string]string{}
 	}
-	for _, signature := range cmp.Or(s, &reports.Summary{}).Signatures {
-		isOwn := r.Finding == "" || SameBug(r.Finding, signature) || slices.Contains(s.Formerly[signature], r.Finding)
-		if isOwn || t.Others[signature] != "" {
+	for _, found := range cmp.Or(s, &reports.Summary{}).Signatures {
+		names := signature.Names{Current: found, Former: s.Formerly[found]}
+		isOwn := r.Finding == "" || signature.Related(r.Finding, found) || names.Has(r.Finding)
+		if isOwn || t.Others[found] != "" {
 			continue
 		}
-		t.Others[signature] = dir
-		first = cmp.Or(first, signature)
+		t.Others[found] = dir
+		first = cmp.Or(first, found)
 	}
 	return first
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -18,9 +19,13 @@ func (s *state) updateLedger(result record.Result) {
 	s.ledger.Findings = copyFindings(s.Out, result)
 
 	s.this.Found = map[string]int{}
-	for _, f := range result.Searched {
-		if own := f.Runs - f.Carried; own > 0 {
-			s.this.Found[f.Signature] = own
+	for _, row := range result.Rows {
+		for _, f := range row.Findings {
+			for _, h := range f.Tonight {
+				if !h.Run.Carried {
+					s.this.Found[f.Signature]++
+				}
+			}
 		}
 	}
 
@@ -36,31 +41,25 @@ func (s *state) updateLedger(result record.Result) {
 // copyFindings returns the findings of the search in the directory out, for the scripts that read them in its ledger.
 func copyFindings(out string, result record.Result) map[string]ledger.Finding {
 	all := map[string]ledger.Finding{}
-	for _, f := range result.Findings {
-		if f.HitsTonight == 0 {
-			continue
+	for _, row := range result.Rows {
+		for _, f := range row.Findings {
+			if len(f.Tonight) == 0 {
+				continue
+			}
+			listed := findingOf(result, f.Signature)
+			first := f.Tonight[0] // the result may name a reproducer or a remembered run, but scripts expect one of these
+			all[f.Signature] = ledger.Finding{
+				First: f.First.At, Last: f.Last.At, Why: first.Violation.Why, Command: first.Run.Command, Dir: first.Run.Dir,
+				With: listed.With, Replay: reproducerOf(out, listed),
+			}
 		}
-		entry := ledger.Finding{
-			First: f.First.At, Last: f.Last.At, Why: f.Sentence, Command: f.Command, Dir: f.Dir, With: f.With,
-			Replay: reproducerOf(out, f),
-		}
-
-		// The result may name a reproducer or a remembered run, but scripts expect a run of this search.
-		own := slices.IndexFunc(result.Searched, func(own record.Finding) bool { return own.Signature == f.Signature })
-		if own >= 0 {
-			entry.Why = result.Searched[own].Why
-			entry.Command = result.Searched[own].Attempt.Command
-			entry.Dir = result.Searched[own].Attempt.Dir
-			entry.With = result.Searched[own].With
-		}
-		all[f.Signature] = entry
 	}
 	return all
 }
 
 // findingOf returns the finding of a result that has a signature, or the zero value.
-func findingOf(result record.Result, signature string) (f reports.SuiteFinding) {
-	i := slices.IndexFunc(result.Findings, func(f reports.SuiteFinding) bool { return f.Signature == signature })
+func findingOf(result record.Result, name string) (f reports.SuiteFinding) {
+	i := slices.IndexFunc(result.Findings, func(f reports.SuiteFinding) bool { return f.Signature == name })
 	if i >= 0 {
 		f = result.Findings[i]
 	}
@@ -77,7 +76,7 @@ func reproducerOf(out string, f reports.SuiteFinding) *ledger.Replay {
 	}
 	r, err := reproducer.ReadStored(path)
 	// Every try has such a file, but without a rate. It may be the first run with another finding.
-	if err != nil || r.Rate.Hits == 0 || !reproducer.SameBug(r.Finding, f.Signature) {
+	if err != nil || r.Rate.Hits == 0 || !signature.Related(r.Finding, f.Signature) {
 		return nil
 	}
 	return &ledger.Replay{

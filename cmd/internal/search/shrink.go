@@ -108,7 +108,9 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) er
 func hasFix(signature string, ofRun []record.Violation, bugs []history.KnownBug) bool {
 	checker, _, _ := strings.Cut(signature, "/")
 	return slices.ContainsFunc(ofRun, func(other record.Violation) bool {
-		fixed := func(b history.KnownBug) bool { return b.FixedIn != "" && slices.ContainsFunc(other.Names(), b.Causes) }
+		fixed := func(b history.KnownBug) bool {
+			return b.FixedIn != "" && slices.ContainsFunc(b.Signatures, other.Names().Has)
+		}
 		return strings.HasPrefix(other.Signature, checker+"/") && slices.ContainsFunc(bugs, fixed)
 	})
 }

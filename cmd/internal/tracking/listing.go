@@ -2,52 +2,133 @@ package tracking
 
 import (
 	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
+	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // This file prepares rows for display.
 
-// summarize displays the sources of a row in its leader. cleanTonight is the pace at which it is closing.
-func (r row) summarize(cleanTonight int) {
-	leader := r[0]
-	leader.CleanRepeats = 0
-	leader.NeededRepeats = 0
-	leader.Blocked = ""
-	seenOn := strings.Fields(leader.SeenOn)
-	var cleanOn, stillOn, foundBy []string
-	for _, s := range leader.Sources {
-		leader.CleanRepeats += min(s.Clean, s.Needed())
-		leader.NeededRepeats += s.Needed()
-		seenOn = append(seenOn, s.Server)
-		foundBy = append(foundBy, s.place())
-		if s.Unproven() {
-			leader.Blocked = cmp.Or(leader.Blocked, s.Blocked)
-			stillOn = append(stillOn, cmp.Or(s.CleanOn, s.Server))
+// stateNames has the name of each state but Settled, which has that of its claim.
+var stateNames = []reports.FindingState{
+	New: reports.StateNew, Returned: reports.StateReturned, Ongoing: reports.StateOngoing,
+	Unseen: reports.StateNotSeen, Closed: reports.StateClosed,
+}
+
+var statesByUrgency = []reports.FindingState{
+	reports.StateFound, reports.StateNew, reports.StateReturned, reports.StateOngoing, reports.StateAccepted,
+	reports.StateClosed, reports.StateNotSeen, reports.StateFixed, reports.StateObsolete,
+}
+
+// Listing returns the findings of some rows as they are displayed, the most urgent row first. evidence is the directory
+// of the remembered runs, and is empty if there is no memory.
+func Listing(rows Rows, evidence string) []reports.SuiteFinding {
+	var listed [][]reports.SuiteFinding
+	for _, r := range rows {
+		findings := r.list(evidence)
+		for i, f := range findings {
+			switch {
+			case r.State.Open() && r.Accepted != "":
+				findings[i].State = reports.StateAccepted
+			case f.State == reports.StateNew && evidence == "":
+				findings[i].State = reports.StateFound
+			}
+		}
+		if r.State.Open() {
+			findings[0].Entries = r.entries()
+		}
+		listed = append(listed, findings)
+	}
+
+	slices.SortStableFunc(listed, func(a, b []reports.SuiteFinding) int {
+		urgency := slices.Index(statesByUrgency, a[0].State) - slices.Index(statesByUrgency, b[0].State)
+		return cmp.Or(urgency, b[0].HitsTonight-a[0].HitsTonight, b[0].Hits-a[0].Hits)
+	})
+	return slices.Concat(listed...)
+}
+
+// list returns each finding with what it shares with its row.
+func (r Row) list(evidence string) (all []reports.SuiteFinding) {
+	shared := r.summary(evidence)
+	for i, f := range r.Findings {
+		listed := shared
+		listed.Signature = f.Signature
+		listed.First = f.First
+		listed.Last = f.Last
+		listed.Hits = f.Hits
+		listed.HitsTonight = f.HitsTonight
+		if i == 0 {
+			listed.Others = strings.Join(r.signatures()[1:], " ")
 		} else {
+			listed.With = r.Findings[0].Signature
+		}
+
+		e := f.Example
+		if best := r.bestSource().Example; best.Signature == f.Signature {
+			e = best
+		}
+		listed.Sentence = e.Sentence
+		listed.Command = e.Command
+		listed.Dir = e.Path(evidence)
+		all = append(all, listed)
+	}
+	return all
+}
+
+func (r Row) signatures() (all []string) {
+	for _, f := range r.Findings {
+		all = append(all, f.Signature)
+	}
+	return all
+}
+
+// summary returns the fields that the findings of the row share.
+func (r Row) summary(evidence string) reports.SuiteFinding {
+	f := reports.SuiteFinding{
+		Target: r.Target, State: r.Claim.Settles, Changed: r.Changed, Runs: r.Runs, RunsSinceHit: r.RunsSinceHit,
+		NightsLeft: r.NightsLeft, Settled: r.Claim.Claim, Accepted: r.Accepted, Unchecked: r.Unchecked,
+	}
+	if r.State != Settled {
+		f.State = stateNames[r.State]
+	}
+	f.CleanRepeats, f.NeededRepeats = r.cleanRepeats()
+
+	best := r.bestSource()
+	if best.RepeatHits > 0 {
+		f.RateHits = best.Rate().Hits
+		f.RateRuns = best.Rate().Tries
+	}
+	if best.Example.Measured {
+		f.Reproducer = best.Example.Path(evidence)
+	}
+
+	var cleanOn, stillOn, foundBy []string
+	for _, s := range r.Sources {
+		foundBy = append(foundBy, s.place())
+		if s.IsClean() {
 			cleanOn = append(cleanOn, s.CleanOn)
+		} else {
+			f.Blocked = cmp.Or(f.Blocked, s.Blocked)
+			stillOn = append(stillOn, cmp.Or(s.CleanOn, s.Server))
 		}
 	}
 	cleanOn = slices.DeleteFunc(cleanOn, func(server string) bool { return slices.Contains(stillOn, server) })
-	leader.SeenOn = strings.TrimSpace(strings.Join(distinct(seenOn), " "))
-	leader.CleanOn = strings.TrimSpace(strings.Join(distinct(cleanOn), " "))
-	leader.FoundBy = strings.Join(distinct(foundBy), "; ")
-
-	if !leader.Foreign {
-		leader.NightsLeft = 0
-	}
-	if cleanTonight > 0 {
-		leader.NightsLeft = (leader.NeededRepeats - leader.CleanRepeats + cleanTonight - 1) / cleanTonight
-	}
-	leader.show()
+	f.SeenOn = strings.TrimSpace(strings.Join(r.SeenOn, " "))
+	f.CleanOn = strings.TrimSpace(strings.Join(distinct(cleanOn), " "))
+	f.FoundBy = strings.Join(distinct(foundBy), "; ")
+	return f
 }
 
-// compare puts first the source whose example is of most use: one that is not clean, and has a reproducer.
-func (s Source) compare(other Source) int {
+// bestSource returns the source whose example is of most use: one that is not clean, and has been shrunk.
+func (r Row) bestSource() Source {
 	rank := func(s Source) (worse int) {
-		if !s.Unproven() {
+		if s.IsClean() {
 			worse += 2
 		}
 		if !s.Example.Measured {
@@ -55,47 +136,59 @@ func (s Source) compare(other Source) int {
 		}
 		return worse
 	}
-	return rank(s) - rank(other)
-}
-
-// show displays the example of most use, and returns it.
-func (f *Finding) show() Example {
-	e := f.Example
-	if len(f.Sources) > 0 {
-		s := slices.MinFunc(f.Sources, Source.compare)
-		e = s.Example
-		f.RateHits = s.RateHits
-		f.RateRuns = s.RateRuns
+	if len(r.Sources) == 0 {
+		return Source{}
 	}
-	f.Sentence = e.Sentence
-	f.Command = e.Command
-	return e
+	return slices.MinFunc(r.Sources, func(a, b Source) int { return rank(a) - rank(b) })
 }
 
-var statesByUrgency = []reports.FindingState{
-	reports.StateFound, reports.StateNew, reports.StateReturned, reports.StateOngoing, reports.StateAccepted,
-	reports.StateClosed, reports.StateFixed, reports.StateObsolete,
+// entries returns the lines that a person can add to the file of findings, each after a comment.
+func (r Row) entries() string {
+	var lines []string
+	add := func(comment, entry string) { lines = append(lines, "  # "+comment, entry) }
+
+	ticket := `ticket: "NAME OR URL"`
+	if !r.ReturnedAt.IsZero() { // the reason tells it from the outdated entry with the same ticket
+		ticket = fmt.Sprintf(`reason: "returned %s", %s`, r.ReturnedAt.UTC().Format(time.DateTime), ticket)
+	}
+	if r.Accepted == "" {
+		add("It has a ticket, and should not fail the job:", entry(r.Target, r.signatures(), ticket))
+	}
+	for _, longer := range r.Extensions {
+		add("It is another symptom of the bug with this ticket:", longer)
+	}
+	add("It is fixed, by a commit or in a version such as v1.2.3:", entry(r.Target, r.signatures(), "fixed: COMMIT"))
+	add("It no longer matters:", entry(r.Target, r.signatures(), `obsolete: "REASON"`))
+	return strings.Join(lines, "\n")
 }
 
-// Listing returns findings as they are displayed: the most urgent row first, and each leader before the rest of its
-// row. evidence is the directory of the remembered runs.
-func Listing(all []Finding, evidence string) (listed []reports.SuiteFinding) {
-	rows := rowsOf(all)
-	for _, r := range rows {
-		for _, f := range r {
-			if f.Accepted != "" && !f.Ended() {
-				f.State = reports.StateAccepted
-			}
-			f.Dir = f.show().Path(evidence)
+// extensions returns the tickets that accept other findings of a row's checker, with the row's signatures added.
+func (k Known) extensions(r Row) (entries []string) {
+	for _, t := range k.Tickets {
+		accepts := func(name string) bool {
+			return signature.Related(name, r.Findings[0].Signature) && k.Reason(r.Target, Violation{Signature: name}) == t.About
+		}
+		if !t.isClaim() && !slices.ContainsFunc(t.Signatures, r.has) && slices.ContainsFunc(t.Signatures, accepts) {
+			longer := entry(r.Target, slices.Concat(t.Signatures, r.signatures()), "ticket: "+strconv.Quote(t.About))
+			entries = distinct(entries, []string{longer})
 		}
 	}
+	return entries
+}
 
-	slices.SortStableFunc(rows, func(a, b row) int {
-		urgency := slices.Index(statesByUrgency, a[0].State) - slices.Index(statesByUrgency, b[0].State)
-		return cmp.Or(urgency, b[0].HitsTonight-a[0].HitsTonight, b[0].Hits-a[0].Hits)
-	})
-	for _, f := range slices.Concat(rows...) {
-		listed = append(listed, f.SuiteFinding)
+func entry(target string, signatures []string, last string) string {
+	var words []string
+	for _, name := range signatures {
+		words = append(words, yamlWord(name))
 	}
-	return listed
+	return fmt.Sprintf("  - {target: %s, signatures: [%s], %s}", yamlWord(target), strings.Join(words, ", "), last)
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z][\w./+-]*$`)
+
+func yamlWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return strconv.Quote(text)
 }

@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/reports"
 )
 
 // A Night is what the runs of one record say about findings.
@@ -16,233 +14,283 @@ type Night struct {
 	Started time.Time
 	// Reports says that it has a final result. A shard leaves that to its merge. Done says that it has finished.
 	Reports, Done bool
-	// Remembered says that there is a memory.
-	Remembered bool
 	// Jobs names its suites and searches.
 	Jobs      []string
 	Runs      []Run
 	Obstacles []Obstacle
 
-	// showing has, by the key of a finding, the runs that count as its hits.
-	showing map[string][]*Run
+	hits map[findingKey][]Hit
 }
 
-// Kind says why a run was made.
-type Kind int
+type findingKey struct{ target, signature string }
 
-// The kinds of runs.
-const (
-	Planned Kind = iota // a test case, or a run of a search
-	Repeat              // of an example
-	Try                 // in making a reproducer
-)
-
-// A Run is a run that has ended. Its Example describes it, without what depends on a violation.
-type Run struct {
-	Example
-	Kind    Kind
-	Started time.Time
-	// Server is the target with its version. Deployment adds the options that change it, and is empty if not known.
-	Server, Deployment string
-	// Violations are the unexpected ones, accepted or not.
-	Violations []Violation
-	// Unacceptable says that no ticket can let it pass, as when its test case forbids a signature.
-	Unacceptable bool
-	// Judged says that it has passed or has a violation.
-	Judged bool
-	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
-	Stopped []string
-	Calls   int
-
-	// Source, Of and Sought are the source, the example and the signatures that a repeat or a try is for.
-	Source, Of string
-	Sought     []string
-	// Lacks has those that it has ruled out. Blind says why it has not, and Troubled that it hung or crashed.
-	Lacks    []string
-	Blind    string
-	Troubled bool
-	// Shrinks is the signature whose shrinking has ended with this try. If that has a Rate, it has the reproducer.
-	Shrinks string
-	Rate    reproducer.Rate
-}
-
-// An Obstacle says why a source was not repeated.
-type Obstacle struct {
-	Source string `json:"source"`
-	// Cause is empty if another night may do better.
-	Cause Cause  `json:"cause,omitempty"`
-	Why   string `json:"why"`
-	// Target and Signature are those of its example.
-	Target    string `json:"target"`
-	Signature string `json:"signature"`
-}
-
-// Cause is a lasting cause of an [Obstacle].
-type Cause string
-
-// The causes.
-const (
-	Unusable Cause = "unusable" // the example cannot be run
-	Untested Cause = "untested" // the job does not test the target
-)
-
-func (r *Run) violation(signature string) (Violation, bool) {
-	i := slices.IndexFunc(r.Violations, func(v Violation) bool { return v.Signature == signature })
-	if i < 0 {
-		return Violation{}, false
-	}
-	return r.Violations[i], true
-}
-
-// Track returns the findings as they stand after the night, except for those that nothing concerns any more.
-func (n Night) Track() (all []Finding) {
+// Track returns the rows as they stand after the night, except for those that nothing concerns any more.
+func (n Night) Track() (rows Rows) {
 	n.Runs = slices.Clone(n.Runs)
 	slices.SortStableFunc(n.Runs, func(a, b Run) int { return a.Started.Compare(b.Started) })
 	found := n.index()
 
-	for _, r := range n.group(rowsOf(n.renamed(found)), found) {
-		hits := n.hitsOf(r)
-		if !r[0].Active() && len(hits) == 0 {
-			continue
-		}
-		n.update(r, hits)
-		for _, f := range r {
-			all = append(all, *f)
+	for _, r := range n.group(n.renamed(found), found) {
+		n.begin(&r)
+
+		// Only the findings that show again have returned.
+		for _, part := range split(r, func(f Finding) bool { return r.State.gone() && r.isHit(f) }) {
+			if part.Active() || part.Changed || len(n.hitsOf(part)) > 0 {
+				n.update(&part)
+				rows = append(rows, part)
+			}
 		}
 	}
-	return all
+	return rows
 }
 
-// index sets showing, and returns a finding for each signature of the night.
-func (n *Night) index() (found []Finding) {
-	n.showing = map[string][]*Run{}
+// index sets hits, and returns a new row for each signature of the night.
+func (n *Night) index() (found Rows) {
+	n.hits = map[findingKey][]Hit{}
 	for i := range n.Runs {
 		run := &n.Runs[i]
 		for _, v := range run.Violations {
-			var f Finding
-			f.Target = TargetOf(run.Server)
-			f.Signature = v.Signature
-			f.Formerly = v.Formerly
-			f.First = run.sighting()
-			f.Example = run.exampleOf(v)
-
-			seen := n.showing[f.Key()] != nil
-			if !seen {
-				found = append(found, f)
+			h := Hit{Run: run, Violation: v, Fails: run.Unacceptable || n.Reason(run.Server, v) == ""}
+			key := findingKey{TargetOf(run.Server), v.Signature}
+			earlier := n.hits[key]
+			if earlier == nil {
+				f := Finding{Signature: v.Signature, Formerly: v.Formerly, First: h.sighting(), Example: run.exampleOf(v)}
+				found = append(found, Row{Target: key.target, State: New, Findings: []Finding{f}})
 			}
-			if !seen || run.Kind != Try { // a try has other faults, and another rate
-				n.showing[f.Key()] = append(n.showing[f.Key()], run)
+
+			// A try has other faults and another rate, so it counts only if it shows what no run has shown.
+			firstToFail := h.Fails && !slices.ContainsFunc(earlier, Hit.fails)
+			if run.Kind != Try || earlier == nil || firstToFail {
+				n.hits[key] = append(earlier, h)
 			}
 		}
 	}
 	return found
 }
 
-func (r *Run) sighting() reports.Sighting { return reports.Sighting{At: r.Started, Server: r.Server} }
-
-// hitsOf returns the runs that have shown any finding of a row, in order.
-func (n *Night) hitsOf(r row) (hits []*Run) {
-	seen := map[*Run]bool{}
-	for _, f := range r {
-		for _, run := range n.showing[f.Key()] {
-			if !seen[run] {
-				hits = append(hits, run)
-			}
-			seen[run] = true
-		}
+// hitsOf returns the night's hits of a row.
+func (n *Night) hitsOf(r Row) (hits []Hit) {
+	for _, f := range r.Findings {
+		hits = append(hits, n.hits[findingKey{r.Target, f.Signature}]...)
 	}
-	slices.SortStableFunc(hits, func(a, b *Run) int { return a.Started.Compare(b.Started) })
 	return hits
 }
 
-// update adds the night to a row. hits may include runs that an earlier record has already added.
-func (n *Night) update(r row, hits []*Run) {
-	leader := r[0]
-	fresh := slices.DeleteFunc(slices.Clone(hits), r.counted)
-	n.reopen(r, fresh)
-
-	runs, cleanTonight := n.updateSources(r, fresh)
-	leader.Foreign = len(hits) == 0 && !slices.ContainsFunc(leader.Sources, func(s Source) bool { return s.Due })
-	n.count(r, hits, fresh, runs)
-	r.summarize(cleanTonight)
-
-	wasOpen := !leader.Ended()
-	n.advance(leader)
-	n.applyTicket(r, hits, fresh)
-	if wasOpen && leader.Ended() {
-		leader.Foreign = false // some night must say so
+// begin applies the events that come before the night's hits.
+func (n *Night) begin(r *Row) {
+	const day = 20 * time.Hour
+	informed := func(job string) bool { return slices.Contains(r.Informed, job) }
+	ranAgain := slices.ContainsFunc(n.Jobs, informed) && n.Started.After(r.Night)
+	dayHasPassed := r.Informed != nil && n.Started.Sub(r.Night) > day
+	unreported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Unreported })
+	if (ranAgain || dayHasPassed) && !unreported {
+		r.apply(nextNight)
 	}
-	n.report(leader, fresh)
-	if !n.Remembered && leader.State == reports.StateNew {
-		leader.State = reports.StateFound
+
+	for i, f := range r.Findings {
+		r.Findings[i].Tonight = n.hits[findingKey{r.Target, f.Signature}]
 	}
-	r.mirror()
+	if isNew := func(f Finding) bool { return f.Last.At.IsZero() }; slices.ContainsFunc(r.Findings, isNew) {
+		r.apply(newSignature)
+		r.Changed = true
+		r.Informed = nil
+		r.putFirst(isNew)
+	}
+
+	if t := n.speaksFor(*r, r.Findings[0]); t.isClaim() && (r.apply(claim) || t.Claim != r.Claim.Claim) {
+		r.Claim = t
+		r.Watched = 0
+	}
+}
+
+// putFirst moves some findings to the front of the row.
+func (r *Row) putFirst(chosen func(Finding) bool) {
+	others := slices.DeleteFunc(slices.Clone(r.Findings), chosen)
+	r.Findings = append(slices.DeleteFunc(r.Findings, func(f Finding) bool { return !chosen(f) }), others...)
+}
+
+// isHit reports whether a finding has a fresh hit, other than in a release that lacks the row's fix.
+func (r Row) isHit(f Finding) bool {
+	return slices.ContainsFunc(f.fresh(), func(h Hit) bool { return r.State != Settled || !r.Claim.lacksFix(h.Run.Server) })
 }
 
 // maxCounted limits [Finding].Counted.
 const maxCounted = 20
 
-// counted reports whether a hit is already part of a row's totals.
-func (r row) counted(hit *Run) bool {
-	return slices.ContainsFunc(r, func(f *Finding) bool { return f.counted(hit) })
+// fresh returns the hits of tonight that no earlier record has added.
+func (f Finding) fresh() []Hit {
+	return slices.DeleteFunc(slices.Clone(f.Tonight), func(h Hit) bool {
+		forgotten := len(f.Counted) == maxCounted && h.Run.Started.Before(f.Counted[0])
+		return forgotten || slices.ContainsFunc(f.Counted, h.Run.Started.Equal)
+	})
 }
 
-func (f *Finding) counted(hit *Run) bool {
-	forgotten := len(f.Counted) == maxCounted && hit.Started.Before(f.Counted[0])
-	return forgotten || slices.ContainsFunc(f.Counted, hit.Started.Equal)
+// update adds the night's runs to a row.
+func (n *Night) update(r *Row) {
+	if slices.ContainsFunc(r.Findings, r.isHit) && r.apply(hit) {
+		n.reopen(r)
+	}
+
+	fresh := map[*Run]bool{}
+	for _, f := range r.Findings {
+		for _, h := range f.fresh() {
+			fresh[h.Run] = true
+		}
+	}
+	runs, clean := n.updateSources(r, fresh)
+	isDue := slices.ContainsFunc(r.Sources, func(s Source) bool { return s.Due })
+	r.OtherJobs = len(n.hitsOf(*r)) == 0 && !isDue && !r.Changed
+
+	n.applyTickets(r)
+	for i := range r.Findings {
+		n.report(r, &r.Findings[i])
+	}
+	if !r.OtherJobs {
+		n.count(r, max(runs, len(fresh)), len(fresh) > 0)
+		r.estimate(clean)
+	}
+	n.end(r)
 }
 
-// count adds the night's hits and runs to the totals of a row.
-func (n *Night) count(r row, hits, fresh []*Run, runs int) {
-	leader := r[0]
-	if leader.Foreign {
+// reopen lets a row begin again after a hit. Only its reproducers stay, because its other evidence may be gone.
+func (n *Night) reopen(r *Row) {
+	r.Sources = slices.DeleteFunc(r.Sources, func(s Source) bool { return !s.Example.Measured || s.Unusable })
+	for i, f := range r.Findings {
+		if hits := f.fresh(); len(hits) > 0 {
+			r.Findings[i].Example = hits[0].Run.exampleOf(hits[0].Violation)
+		}
+	}
+	if r.State != Returned {
 		return
 	}
-	leader.Runs += max(runs, len(fresh))
-	leader.Unchecked = unchecked(hits)
-	leader.addHits(hits, fresh)
-	for _, f := range r[1:] {
-		own := n.showing[f.Key()]
-		f.addHits(own, slices.DeleteFunc(slices.Clone(own), f.counted))
+
+	r.Informed = nil
+	r.Runs = 0
+	r.ReturnedAt = n.Started
+	for i := range r.Sources {
+		r.Sources[i].forgetCleanRepeats()
+	}
+	if r.Claim.Claim != "" { // it may have left the file
+		r.Outdated = distinct(r.Outdated, []string{r.Claim.Claim})
+	}
+	for i, f := range r.Findings {
+		r.Findings[i].Hits = 0
+		for _, t := range n.ticketsOf(*r, f) {
+			r.Outdated = distinct(r.Outdated, []string{t.name()})
+		}
 	}
 }
 
-func (f *Finding) addHits(hits, fresh []*Run) {
-	f.HitsTonight = len(hits)
-	f.Hits += len(fresh)
-	for _, hit := range fresh {
-		f.Counted = append(f.Counted, hit.Started)
-		if v, ok := hit.violation(f.Signature); ok {
-			f.Formerly = v.Formerly
-		}
-		if hit.Started.Before(f.First.At) {
-			f.First = hit.sighting()
-		}
-		if !hit.Started.Before(f.Last.At) {
-			f.Last = hit.sighting()
+// applyTickets notes which ticket accepts a row. A job without one leaves the rows of other jobs as they are.
+func (n *Night) applyTickets(r *Row) {
+	t := n.speaksFor(*r, r.Findings[0])
+	if t.name() == "" && r.OtherJobs {
+		return
+	}
+
+	accepted := !t.isClaim() && !slices.ContainsFunc(n.hitsOf(*r), Hit.fails)
+	for _, f := range r.Findings {
+		for _, s := range r.Sources { // it must be accepted in every server that may still have it
+			accepted = accepted && (s.IsClean() || accepting(r.applicable(n.ticketsOf(*r, f)), s.Server).About != "")
 		}
 	}
-	slices.SortFunc(f.Counted, time.Time.Compare)
-	f.Counted = f.Counted[max(0, len(f.Counted)-maxCounted):]
+
+	r.Accepted = ""
+	r.Extensions = nil
+	if accepted {
+		r.Accepted = t.About
+	}
+	if r.Accepted == "" {
+		r.Extensions = n.extensions(*r)
+	}
+}
+
+// report makes sure that some night fails for each hit, even if the night of that hit was killed.
+func (n *Night) report(r *Row, f *Finding) {
+	if r.Accepted != "" || n.speaksFor(*r, *f).isClaim() { // a person has named it since
+		f.Unreported = false
+	}
+	f.Recovered = f.Unreported && n.Reports
+	f.Unreported = !n.Done && (f.Unreported || slices.ContainsFunc(f.fresh(), Hit.fails))
+	r.OtherJobs = r.OtherJobs && !f.Recovered
+}
+
+// count adds the night to the totals of a row. A finding that has shown tonight gives the row its title.
+func (n *Night) count(r *Row, runs int, wasHit bool) {
+	r.Runs += runs
+	r.RunsSinceHit += runs
+	if wasHit {
+		r.RunsSinceHit = 0
+	}
+	if n.Started.After(r.Night) {
+		r.Night = n.Started
+	}
+	r.Unchecked = unchecked(n.hitsOf(*r))
+
+	for i := range r.Findings {
+		r.Findings[i].count()
+	}
+	r.putFirst(func(f Finding) bool { return f.HitsTonight > 0 })
+}
+
+func (f *Finding) count() {
+	counted := slices.Clone(f.Counted)
+	for _, h := range f.fresh() {
+		f.Hits++
+		f.Formerly = h.Violation.Formerly
+		counted = append(counted, h.Run.Started)
+		if h.Run.Started.Before(f.First.At) {
+			f.First = h.sighting()
+		}
+		if !h.Run.Started.Before(f.Last.At) {
+			f.Last = h.sighting()
+		}
+	}
+
+	slices.SortFunc(counted, time.Time.Compare)
+	f.Counted = counted[max(0, len(counted)-maxCounted):]
+	f.HitsTonight = len(f.Tonight)
 }
 
 // unchecked says how much the checkers left out in the runs that passed despite a finding.
-func unchecked(hits []*Run) string {
+func unchecked(hits []Hit) string {
 	var checkers []string
-	runs, calls := 0, 0
-	for _, hit := range hits {
-		if len(hit.Stopped) > 0 {
-			runs++
-			calls += hit.Calls
-			checkers = append(checkers, hit.Stopped...)
+	stopped := map[*Run]bool{}
+	calls := 0
+	for _, h := range hits {
+		if len(h.Run.Stopped) > 0 && !stopped[h.Run] {
+			stopped[h.Run] = true
+			calls += h.Run.Calls
+			checkers = distinct(checkers, h.Run.Stopped)
 		}
 	}
-	if runs == 0 {
+	if len(stopped) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("In %s, %s stopped early, and left up to %s unchecked.",
-		prose.Count(runs, "invalid run"), prose.List(distinct(checkers)), prose.Count(calls, "call"))
+	return fmt.Sprintf("In %s, it made %s (%s) stop early, which left up to %s unchecked.",
+		prose.Count(len(stopped), "invalid run"), prose.Count(len(checkers), "checker"), prose.List(checkers),
+		prose.Count(calls, "call"))
 }
 
-// distinct returns the different words of a list, in order.
-func distinct(words []string) []string { return slices.Compact(slices.Sorted(slices.Values(words))) }
+// end applies the events that follow from the night's clean runs, and notes that its jobs have run.
+func (n *Night) end(r *Row) {
+	notClean := slices.DeleteFunc(slices.Clone(r.Sources), Source.IsClean)
+	switch {
+	case len(r.Sources) > 0 && len(notClean) == 0 && r.apply(ruledOut):
+		r.Claim = Ticket{}
+		r.putFirst(func(f Finding) bool { return f.Signature == r.Sources[0].Example.Signature })
+	case !slices.ContainsFunc(notClean, func(s Source) bool { return !s.isQuiet() }):
+		r.apply(quiet)
+	}
+	r.OtherJobs = r.OtherJobs && !r.Changed // some night must say so
+
+	if r.State == New || r.State == Returned {
+		r.Informed = distinct(r.Informed, n.Jobs)
+	} else {
+		r.Informed = nil
+	}
+
+	if r.IsWatched() && (len(r.Sources) == 0 || slices.ContainsFunc(r.Sources, n.owns)) {
+		r.Watched++
+	}
+}

@@ -9,56 +9,48 @@ import (
 
 // This file adds the runs of a night to the sources of a row.
 
-// sources is the state of a row's sources during a night.
-type sources struct {
-	row row
-	// fresh has the hits that are not counted yet.
-	fresh map[*Run]bool
-	// spare has, by the ID of a source, a hit of tonight that can replace its example.
-	spare map[string]*Run
-	// runs counts the runs that could have shown the row, and clean the repeats that have brought it closer to its end.
-	runs  int
-	clean map[string]int
-}
-
-// updateSources adds the runs of the night to the sources of a row, in order. It returns how many runs could have
-// shown the row, and how many clean repeats it has gained.
-func (n *Night) updateSources(r row, fresh []*Run) (runs, clean int) {
-	leader := r[0]
-	all := sources{row: r, fresh: map[*Run]bool{}, spare: map[string]*Run{}, clean: map[string]int{}}
-	for _, hit := range fresh {
-		all.fresh[hit] = true
-		if s, _ := r.sourceOf(hit); s == nil {
-			added := Source{ID: hit.ID, Job: hit.Job, Class: hit.Class, Example: r.exampleIn(hit)}
-			leader.Sources = append(leader.Sources, added)
+// updateSources adds the runs of the night to the sources of a row, in order. fresh has the hits that are not counted
+// yet. It returns how many runs could have shown the row, and how many clean repeats the row has gained.
+func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
+	for i := range n.Runs {
+		run := &n.Runs[i]
+		if s, _ := r.sourceOf(run); s == nil && fresh[run] {
+			r.Sources = append(r.Sources, Source{ID: run.ID, Job: run.Job, Class: run.Class, Example: r.exampleIn(run)})
 		}
 	}
-	for i := range leader.Sources {
-		n.claim(&leader.Sources[i])
+	for i := range r.Sources {
+		n.assign(&r.Sources[i])
 	}
 	for i := range n.Runs {
-		all.add(&n.Runs[i])
+		r.addRun(&n.Runs[i], fresh[&n.Runs[i]])
 	}
 
-	for i := range leader.Sources {
-		s := &leader.Sources[i]
-		if s.Hit { // the night's clean repeats are misses
-			s.setRate()
-		}
-		if s.Hit || s.Troubled {
+	for i := range r.Sources {
+		s := &r.Sources[i]
+		switch {
+		case s.Hit: // the night's clean repeats are misses, and lower the rate
 			s.Clean = 0
+			s.Quiet = 0
+		case s.abnormal:
+			s.forgetCleanRepeats()
+		case s.runs > 0:
+			s.Quiet++
 		}
-		clean += min(s.Clean, all.clean[s.ID])
-		n.addObstacles(s, r)
+		n.addObstacles(s, *r)
+		r.SeenOn = distinct(r.SeenOn, []string{s.Server})
+		runs += s.runs
+		clean += min(s.Clean, s.clean)
 	}
-	leader.Sources = slices.DeleteFunc(leader.Sources, func(s Source) bool { return s.Untested >= MostUntested })
-	return all.runs, clean
+	return runs, clean
 }
 
-// claim decides whether tonight's job may repeat a source. It stands in for another job only if it tests the very same
+// owns reports whether a source belongs to one of the night's jobs.
+func (n *Night) owns(s Source) bool { return s.Job == "" || slices.Contains(n.Jobs, s.Job) }
+
+// assign decides whether tonight's job may repeat a source. It stands in for another job only if it tests the very same
 // server, or if that job has stopped.
-func (n *Night) claim(s *Source) {
-	s.Due = s.Job == "" || slices.Contains(n.Jobs, s.Job)
+func (n *Night) assign(s *Source) {
+	s.Due = n.owns(*s)
 	for i := 0; i < len(n.Runs) && !s.Due && s.Deployment != ""; i++ {
 		if run := &n.Runs[i]; run.Kind == Planned && run.Deployment == s.Deployment {
 			s.Due = true
@@ -70,76 +62,68 @@ func (n *Night) claim(s *Source) {
 	}
 }
 
-// add adds a run to the source that it is for, or else to that of its test case.
-func (all *sources) add(run *Run) {
-	s, sought := all.row.sourceOf(run)
-	hit := all.fresh[run]
-	if s == nil || !hit && !run.Started.After(s.Until) {
+// addRun adds a run to the source that it is for, or else to that of its test case.
+func (r *Row) addRun(run *Run, isHit bool) {
+	s, sought := r.sourceOf(run)
+	if s == nil || !isHit && !run.Started.After(s.Until) {
 		return
 	}
 	if run.Started.After(s.Until) {
 		s.Until = run.Started
 	}
-	if hit {
-		s.addHit(run, all.row)
+	if isHit {
+		s.addHit(run, *r)
 	}
 
 	switch {
 	case sought && run.Kind == Try:
-		all.addTry(s, run)
+		s.addTry(run, *r)
 	case sought && run.Of == s.Example.ID:
-		all.addRepeat(s, run, hit)
-	case hit, run.Kind == Planned && run.Judged:
-		all.addRun(s, run, hit)
+		s.addRepeat(run, *r, isHit)
+	case isHit, run.Kind == Planned && run.Judged:
+		s.runs++
 	}
-	if spare := all.spare[s.ID]; spare != nil && spare.ID != s.Example.ID && s.isStale() {
+
+	if s.spare != nil && s.spare.ID != s.Example.ID && s.isStale(s.spare) {
 		s.Apart = s.Apart || s.Example.Measured
-		s.choose(all.row.exampleIn(spare))
+		s.choose(r.exampleIn(s.spare))
 	}
-	all.lend()
+	r.lend()
 }
 
-func (s *Source) addHit(run *Run, r row) {
+func (s *Source) addHit(run *Run, r Row) {
 	s.Hit = true
 	s.Server = run.Server
 	s.CleanOn = ""
-	if run.Kind == Planned {
-		s.Deployment = run.Deployment
-	}
 	for _, v := range run.Violations {
 		if r.has(v.Signature) {
-			s.Signatures = distinct(append(slices.Clone(s.Signatures), v.Signature))
+			s.Signatures = distinct(s.Signatures, []string{v.Signature})
 		}
 	}
-}
-
-// addRun adds a planned run, or a hit that was made for another purpose.
-func (all *sources) addRun(s *Source, run *Run, hit bool) {
-	all.runs++
-	s.Runs++
-	if !hit {
+	if run.Kind != Planned {
 		return
 	}
-	s.Hits++
-	if run.Kind == Planned && run.Dir != "" && all.spare[s.ID] == nil {
-		all.spare[s.ID] = run
+
+	s.Deployment = run.Deployment
+	if run.Dir != "" && s.spare == nil {
+		s.spare = run
 	}
 }
 
-func (all *sources) addRepeat(s *Source, run *Run, hit bool) {
+func (s *Source) addRepeat(run *Run, r Row, isHit bool) {
 	s.Job = cmp.Or(s.Job, run.Job)
 	s.Unusable = false
-	s.Troubled = s.Troubled || run.Troubled
-	clean := slices.Contains(run.Lacks, s.Example.Signature) && !all.row.showsIn(run)
-	if !hit && !clean { // it is no miss either
-		s.Blocked = run.Blind
+	s.abnormal = s.abnormal || run.Abnormal
+	isClean := slices.Contains(run.RuledOut, s.Example.Signature) && !r.showsIn(run)
+	if !isHit && !isClean { // it is no miss either
+		s.Blocked = run.Inconclusive
 		return
 	}
 
-	all.runs++
+	s.runs++
 	s.Repeats++
 	s.Blocked = ""
-	if hit {
+	if isHit {
 		s.RepeatHits++
 		s.Misses = 0
 		s.Confirmed = true
@@ -150,22 +134,20 @@ func (all *sources) addRepeat(s *Source, run *Run, hit bool) {
 	}
 	s.Misses++
 	s.Clean++
+	s.clean++
 	s.CleanOn = run.Server
-	all.clean[s.ID]++
 }
 
-// addTry makes a reproducer the example. Repeats then need only undo what its fresh tries have shown.
-func (all *sources) addTry(s *Source, run *Run) {
-	s.Hits = max(s.Hits, 1)
-	s.Runs = max(s.Runs, 1)
+// addTry makes a shrunk run the example, with the rate of its fresh tries.
+func (s *Source) addTry(run *Run, r Row) {
 	s.Example.Shrunk = s.Example.Shrunk || run.Shrinks != ""
 	if run.Rate.Hits == 0 || run.Dir == "" || len(run.Violations) == 0 {
 		return
 	}
 
 	e := run.exampleOf(run.Violations[0])
-	if all.row.showsIn(run) {
-		e = all.row.exampleIn(run)
+	if r.showsIn(run) {
+		e = r.exampleIn(run)
 	}
 	e.Signature = run.Shrinks
 	e.Profile = s.Example.Profile
@@ -176,30 +158,35 @@ func (all *sources) addTry(s *Source, run *Run) {
 	s.RepeatHits = run.Rate.Hits
 	s.Hit = true
 	s.Confirmed = true
-	s.setRate()
 }
 
-// lend gives a reproducer to the sources whose own examples have never shown the bug again. If one of them then shows
-// the bug while the reproducer does not, it gets an example of its own.
-func (all *sources) lend() {
-	leader := all.row[0]
-	k := slices.IndexFunc(leader.Sources, func(s Source) bool { return s.Example.Measured && !s.Unusable })
-	for i := range leader.Sources {
-		if s := &leader.Sources[i]; k >= 0 && s.RepeatHits == 0 && !s.Apart {
-			lender := leader.Sources[k]
-			s.choose(lender.Example)
-			s.RateHits = lender.RateHits
-			s.RateRuns = lender.RateRuns
-			s.forgetCleanRepeats()
+// lend gives a reproducer to the sources whose own examples have never shown the bug again. Its rate holds only for the
+// deployment that measured it. If a borrower shows the bug while the reproducer does not, it gets an example of its own.
+func (r *Row) lend() {
+	k := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Example.Measured && s.RepeatHits > 0 && !s.Unusable })
+	if k < 0 {
+		return
+	}
+
+	lender := r.Sources[k]
+	for i := range r.Sources {
+		s := &r.Sources[i]
+		if s.RepeatHits > 0 || s.Apart || s.Example.Measured {
+			continue
+		}
+		s.choose(lender.Example)
+		if s.Deployment != "" && s.Deployment == lender.Deployment {
+			s.Repeats = lender.Rate().Tries
+			s.RepeatHits = lender.Rate().Hits
 		}
 	}
 }
 
 // addObstacles notes why the night has not repeated a source.
-func (n *Night) addObstacles(s *Source, r row) {
+func (n *Night) addObstacles(s *Source, r Row) {
 	untested := false
 	for _, o := range n.Obstacles {
-		if o.Source == s.ID && o.Target == r[0].Target && r.has(o.Signature) {
+		if o.Source == s.ID && o.Target == r.Target && r.has(o.Signature) {
 			s.Blocked = cmp.Or(s.Blocked, o.Why)
 			s.Unusable = s.Unusable || o.Cause == Unusable
 			untested = untested || o.Cause == Untested
@@ -207,8 +194,28 @@ func (n *Night) addObstacles(s *Source, r row) {
 	}
 	if untested {
 		s.Untested++
-	} else if s.Due && slices.ContainsFunc(n.Runs, func(run Run) bool { return TargetOf(run.Server) == r[0].Target }) {
+	} else if s.Due && slices.ContainsFunc(n.Runs, func(run Run) bool { return TargetOf(run.Server) == r.Target }) {
 		s.Untested = 0
+	}
+}
+
+// cleanRepeats returns how many clean repeats the row has, and how many close it. Both are 0 if a source has no rate.
+func (r Row) cleanRepeats() (clean, needed int) {
+	for _, s := range r.Sources {
+		if s.Needed() == 0 {
+			return 0, 0
+		}
+		clean += min(s.Clean, s.Needed())
+		needed += s.Needed()
+	}
+	return clean, needed
+}
+
+// estimate sets NightsLeft, at the pace of a night that had some clean repeats.
+func (r *Row) estimate(cleanTonight int) {
+	r.NightsLeft = 0
+	if clean, needed := r.cleanRepeats(); cleanTonight > 0 {
+		r.NightsLeft = (needed - clean + cleanTonight - 1) / cleanTonight
 	}
 }
 

@@ -2,21 +2,24 @@ package tracking
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
-	"github.com/sunder-dev/sunder/harness/foreign"
-	"github.com/sunder-dev/sunder/reports"
 )
 
-// MostUntested is the number of nights without its target after which a source is dropped.
-const MostUntested = 7
+// QuietNights is the number of nights without a hit after which a source that cannot be ruled out is given up.
+const QuietNights = 7
+
+// SearchClass is the class of the runs of a search.
+const SearchClass = "runs"
 
 // A Source is a test case or a search that has shown a row.
+//
+// Its example is its reproducer: a shrunk run or, until a night has time for that, the run that showed the row. Only
+// later tries measure the example's rate. The run that discovered the row was picked for its hit from an unknown number
+// of clean ones, so counting it would make a rare bug look frequent, and a few clean repeats look like a fix.
 type Source struct {
 	// ID is that of its first hit.
 	ID string `json:"id"`
@@ -32,27 +35,23 @@ type Source struct {
 	Example Example `json:"example"`
 	Apart   bool    `json:"apart,omitempty"`
 
-	// Hits and Runs count its planned runs. Repeats and RepeatHits count the conclusive repeats of the Example, and
-	// Misses the latest ones in a row that were clean.
-	Hits       int `json:"hits"`
-	Runs       int `json:"runs"`
+	// Repeats and RepeatHits count the conclusive tries of the Example, and Misses the latest clean ones in a row.
 	Repeats    int `json:"repeats,omitempty"`
 	RepeatHits int `json:"repeat_hits,omitempty"`
 	Misses     int `json:"misses,omitempty"`
-	// RateHits and RateRuns are its rate in the night of its last hit, which clean repeats must outweigh.
-	RateHits int `json:"rate_hits"`
-	RateRuns int `json:"rate_runs"`
-	// Clean counts the clean repeats since that night, the last of which had the server CleanOn.
+	// Clean counts those of the Repeats that came after the night of its last hit. The last had the server CleanOn.
 	Clean   int    `json:"clean,omitempty"`
 	CleanOn string `json:"clean_on,omitempty"`
 	// Until is the start of the last run that has counted. A run can be in several records.
 	Until time.Time `json:"until"`
 
-	// Blocked says why its last night brought it no closer. Unusable says that its example could not be run, and
-	// Untested counts the nights in a row whose job did not test its target.
+	// Blocked says why its last night brought it no closer. Unusable says that its example could not be run.
 	Blocked  string `json:"blocked,omitempty"`
 	Unusable bool   `json:"unusable,omitempty"`
-	Untested int    `json:"untested,omitempty"`
+	// Quiet counts the nights since its last hit that had a run which could have shown the row. Untested counts the
+	// nights in a row whose job did not test its target.
+	Quiet    int `json:"quiet,omitempty"`
+	Untested int `json:"untested,omitempty"`
 
 	tonight `json:"-"`
 }
@@ -62,80 +61,58 @@ type tonight struct {
 	// Due says that its job may repeat the source, with the test case StandIn if that belongs to another job.
 	Due     bool
 	StandIn string
-	// Hit, Confirmed and Troubled say whether the source has shown the bug, its example has, and a repeat has hung or
-	// crashed.
-	Hit, Confirmed, Troubled bool
+	// Hit and Confirmed say whether the source has shown the row, and whether its example has.
+	Hit, Confirmed bool
+
+	// abnormal says that a repeat has hung or crashed.
+	abnormal bool
+	// runs counts the runs that could have shown the row, and clean the clean repeats.
+	runs, clean int
+	// spare is a hit of its test case that can replace its example.
+	spare *Run
 }
 
-// An Example is a run that is kept for a finding.
-type Example struct {
-	// ID names its directory among the remembered runs. Dir is that in the record, if it is one of tonight's.
-	ID  string `json:"id"`
-	Dir string `json:"-"`
-	// Job and Class name its series and its test case.
-	Job   string `json:"job"`
-	Class string `json:"class"`
-	// Signature and Sentence describe its violation, and Command repeats it.
-	Signature string `json:"signature,omitempty"`
-	Sentence  string `json:"sentence,omitempty"`
-	Command   string `json:"command,omitempty"`
-	// Settings are its values of [reproducer.LoadFlags]. Profile has chosen the server's settings from its seed.
-	Settings map[string]string `json:"settings,omitempty"`
-	Profile  string            `json:"profile,omitempty"`
-	// Had is what it had had when it showed the finding. A repeat needs the same. Earlier releases did not record it,
-	// but Raced says whether their run had the race detector.
-	Had   *reports.Conditions `json:"had,omitempty"`
-	Raced bool                `json:"raced,omitempty"`
-	// Ignored has the signatures of known bugs that its faults may trigger, and that the job avoids.
-	Ignored []string `json:"ignored,omitempty"`
-	// Shrunk says that a night has tried to make a reproducer of it. Measured says that it is a try of one, which is in
-	// its directory, and whose fresh tries began the count of repeats.
-	Shrunk   bool `json:"shrunk,omitempty"`
-	Measured bool `json:"measured,omitempty"`
+// An Obstacle says why a source was not repeated.
+type Obstacle struct {
+	Source string `json:"source"`
+	// Cause is empty if another night may do better.
+	Cause Cause  `json:"cause,omitempty"`
+	Why   string `json:"why"`
+	// Target and Signature are those of its example.
+	Target    string `json:"target"`
+	Signature string `json:"signature"`
 }
 
-// Path returns its directory. evidence is that of the remembered runs, or empty.
-func (e Example) Path(evidence string) string {
-	if e.Dir != "" || evidence == "" {
-		return e.Dir
+// Cause is a lasting cause of an [Obstacle].
+type Cause string
+
+// The causes.
+const (
+	Unusable Cause = "unusable" // the example cannot be run
+	Untested Cause = "untested" // the job does not test the target
+)
+
+// Rate returns how often its example showed the row, up to the night of the last hit.
+func (s Source) Rate() reproducer.Rate {
+	return reproducer.Rate{Hits: s.RepeatHits, Tries: s.Repeats - s.Clean}
+}
+
+// Needed returns how many clean repeats rule out the row here. It is 0 if no number does, because it has no rate.
+func (s Source) Needed() int {
+	if s.RepeatHits == 0 {
+		return 0
 	}
-	return filepath.Join(evidence, e.ID)
+	return s.Rate().Needed()
 }
 
-// NeedsRaceDetector reports whether the example had the race detector.
-func (e Example) NeedsRaceDetector() bool {
-	return e.Raced || e.Had != nil && slices.Contains(e.Had.Instruments, checking.RaceDetector)
+// IsClean reports whether its clean repeats rule out the row.
+func (s Source) IsClean() bool { return s.RepeatHits > 0 && s.Clean >= s.Needed() }
+
+// isQuiet reports whether it has long had no hit, and repeats cannot rule out the row.
+func (s Source) isQuiet() bool {
+	hasNoReproducer := s.RepeatHits == 0 || s.Unusable
+	return s.Untested >= QuietNights || hasNoReproducer && s.Quiet >= QuietNights
 }
-
-// exampleOf returns a run as the example of one of its violations.
-func (r *Run) exampleOf(v Violation) Example {
-	const maxSentence = 400
-	e := r.Example
-	e.Signature = v.Signature
-	e.Sentence = foreign.Clip(strings.TrimSuffix(v.Why, ".")+".", maxSentence)
-	e.Had = v.Had
-	e.Measured = false
-	return e
-}
-
-// exampleIn returns a hit as an example of the row, if possible of its leader.
-func (r row) exampleIn(hit *Run) (e Example) {
-	for _, f := range slices.Backward(r) {
-		if v, ok := hit.violation(f.Signature); ok {
-			e = hit.exampleOf(v)
-		}
-	}
-	return e
-}
-
-// Needed returns how many clean repeats rule out the row here.
-func (s Source) Needed() int { return reproducer.Rate{Hits: s.RateHits, Tries: s.RateRuns}.Needed() }
-
-// Unproven reports whether it needs more clean repeats.
-func (s Source) Unproven() bool { return s.Clean < s.Needed() }
-
-// SearchClass is the class of the runs of a search.
-const SearchClass = "runs"
 
 // place names its job and its test case.
 func (s Source) place() string {
@@ -145,12 +122,37 @@ func (s Source) place() string {
 	return strings.TrimPrefix(s.Job+": "+s.Class, ": ")
 }
 
-func (s Source) samePlace(other Source) bool { return s.Job == other.Job && s.Class == other.Class }
+// choose replaces its example.
+func (s *Source) choose(e Example) {
+	s.Example = e
+	s.Repeats = 0
+	s.RepeatHits = 0
+	s.Misses = 0
+	s.Clean = 0
+	s.Unusable = false
+	s.Confirmed = false
+}
 
-// sourceOf returns the source of a row that a run belongs to, or nil. sought says that it is a repeat or a try for it.
-// A shard may have known a source under another ID, and earlier releases named only its example.
-func (r row) sourceOf(run *Run) (_ *Source, sought bool) {
-	if TargetOf(run.Server) != r[0].Target && run.Server != "" {
+// forgetCleanRepeats takes back the repeats since the night of its last hit.
+func (s *Source) forgetCleanRepeats() {
+	s.Repeats -= s.Clean
+	s.Misses = 0
+	s.Clean = 0
+}
+
+// isStale reports whether clean repeats of its example would say nothing about a hit of its test case.
+func (s Source) isStale(run *Run) bool {
+	if s.Unusable || s.Misses >= max(s.Needed(), reproducer.LeastClean) {
+		return true
+	}
+	_, sameSignature := run.violation(s.Example.Signature)
+	return !s.Example.Measured && (s.RepeatHits == 0 || !sameSignature)
+}
+
+// sourceOf returns the source that a run belongs to, or nil. sought says that it is a repeat or a try for it. A shard
+// may have known a source under another ID, and earlier releases named only its example.
+func (r *Row) sourceOf(run *Run) (_ *Source, sought bool) {
+	if TargetOf(run.Server) != r.Target && run.Server != "" {
 		return nil, false
 	}
 	sought = slices.ContainsFunc(run.Sought, r.has)
@@ -159,46 +161,9 @@ func (r row) sourceOf(run *Run) (_ *Source, sought bool) {
 		func(s Source) bool { return sought && run.Source == "" && s.Example.ID == run.Of },
 		func(s Source) bool { return s.Job == run.Job && s.Class == run.Class },
 	} {
-		if i := slices.IndexFunc(r[0].Sources, matches); i >= 0 {
-			return &r[0].Sources[i], sought
+		if i := slices.IndexFunc(r.Sources, matches); i >= 0 {
+			return &r.Sources[i], sought
 		}
 	}
 	return nil, false
-}
-
-func (s *Source) choose(e Example) {
-	s.Example = e
-	s.Repeats = 0
-	s.RepeatHits = 0
-	s.Misses = 0
-	s.Unusable = false
-	s.Confirmed = false
-}
-
-// setRate sets the rate that clean repeats must outweigh. Their own rate counts as soon as they have one.
-func (s *Source) setRate() {
-	switch {
-	case s.Example.Measured:
-		s.RateHits = s.RepeatHits
-		s.RateRuns = s.Repeats
-	case s.RepeatHits > 0:
-		s.RateHits = 1 + s.RepeatHits
-		s.RateRuns = 1 + s.Repeats
-	default:
-		s.RateHits = s.Hits
-		s.RateRuns = s.Runs + s.Repeats
-	}
-}
-
-// forgetCleanRepeats takes back the repeats of a reproducer since its last hit, when the bug was gone.
-func (s *Source) forgetCleanRepeats() {
-	s.Repeats = s.RateRuns
-	s.RepeatHits = s.RateHits
-	s.Misses = 0
-	s.Clean = 0
-}
-
-// isStale reports whether clean repeats of the example would say nothing about a test case that still shows the bug.
-func (s Source) isStale() bool {
-	return s.Unusable || s.RepeatHits == 0 || s.Misses >= s.Needed()
 }

@@ -1,16 +1,17 @@
 package tracking
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
-	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// A Ticket is what people say about a bug: an entry of the file of --pass-despite.
+// A Ticket is what a person says about some signatures: an entry of the file of findings.
 type Ticket struct {
 	history.KnownBug
 	// Settles is [reports.StateFixed], [reports.StateObsolete], or empty for a bug that is merely accepted. A bug that
@@ -18,85 +19,79 @@ type Ticket struct {
 	Settles reports.FindingState `json:"settles,omitempty"`
 	// Claim says what settles it, as in "fixed in 4f2a9c1".
 	Claim string `json:"claim,omitempty"`
-	// Whole extends it to the further anomalies that the same checker finds in a run with one of its signatures.
-	Whole bool `json:"whole,omitempty"`
 }
 
 // Tolerates reports whether the ticket accepts the bug in any release.
 func (t Ticket) Tolerates() bool { return t.Settles == "" || len(t.Fixed) > 0 }
 
-func (t Ticket) claims(refuted []string) bool {
-	return t.Settles != "" && !slices.Contains(refuted, t.Claim)
-}
+func (t Ticket) isClaim() bool { return t.Settles != "" }
 
-// lists reports whether the ticket names a signature of a target.
-func (t Ticket) lists(target, signature string) bool {
-	return (t.Target == "" || t.Target == target) && t.Causes(signature)
-}
+// name identifies a ticket among those of a row.
+func (t Ticket) name() string { return cmp.Or(t.Claim, t.About) }
 
-// A Violation is one kind of violation in a run.
-type Violation struct {
-	Signature string `json:"signature"`
-	Why       string `json:"why"`
-	// Formerly has the broader signatures that earlier releases gave it.
-	Formerly []string `json:"formerly,omitempty"`
-	// Had is what the run had had when it showed the violation.
-	Had *reports.Conditions `json:"had,omitempty"`
-	// Expected says that the test case allows it, so that it is no finding.
-	Expected bool `json:"expected,omitempty"`
-}
+func (t Ticket) isFor(target string) bool { return t.Target == "" || t.Target == target }
 
-// Names returns the signature, and then the former ones.
-func (v Violation) Names() []string { return append([]string{v.Signature}, v.Formerly...) }
+// lacksFix reports whether the ticket names the releases with a fix, and a server is an earlier one.
+func (t Ticket) lacksFix(server string) bool {
+	_, affected := history.KnownBug{Fixed: t.Fixed}.For(history.Test{Target: server})
+	return len(t.Fixed) > 0 && affected
+}
 
 // Known is what a job knows before its first run.
 type Known struct {
 	Tickets []Ticket `json:"tickets,omitempty"`
-	// Findings are those of earlier nights.
-	Findings []Finding `json:"findings,omitempty"`
+	// Rows are those of earlier nights.
+	Rows Rows `json:"findings,omitempty"`
 }
 
-// ticketsFor returns the tickets that name a violation, those for its target first. They must have its signature, or
-// all of its former ones, because some of those are common to many crashes.
-func (k Known) ticketsFor(target string, v Violation) []Ticket {
-	naming := func(signature string) (all []Ticket) {
+// Reason returns why a job passes despite a violation of a server, or "". Nothing else accepts a violation.
+func (k Known) Reason(server string, v Violation) string {
+	target := TargetOf(server)
+	tickets := k.listing(target, v.Names())
+	for _, r := range k.Rows {
+		if r.Target == target && slices.ContainsFunc(r.Findings, func(f Finding) bool { return v.Names().Has(f.Signature) }) {
+			tickets = r.applicable(tickets)
+		}
+	}
+	return accepting(tickets, server).About
+}
+
+// listing returns the tickets that list a violation, those that name its target first.
+func (k Known) listing(target string, names signature.Names) []Ticket {
+	naming := func(name string) (all []Ticket) {
 		for _, t := range k.Tickets {
-			if t.lists(target, signature) {
+			if t.isFor(target) && t.Causes(name) {
 				all = append(all, t)
 			}
 		}
 		slices.SortStableFunc(all, func(a, b Ticket) int { return len(b.Target) - len(a.Target) })
 		return all
 	}
-	unnamed := func(signature string) bool { return naming(signature) == nil }
-	if unnamed(v.Signature) && len(v.Formerly) > 0 && !slices.ContainsFunc(v.Formerly, unnamed) {
-		return naming(v.Formerly[0])
+
+	listed := func(name string) bool { return naming(name) != nil }
+	if !listed(names.Current) && names.FormerlyListed(listed) {
+		return naming(names.Former[0])
 	}
-	return naming(v.Signature)
+	return naming(names.Current)
 }
 
-// Reason returns why a job passes despite one of the violations of a run, or "".
-func (k Known) Reason(server string, v Violation, ofRun []Violation) string {
-	target := TargetOf(server)
-	if tickets := k.ticketsFor(target, v); tickets != nil {
-		return accepting(tickets, server).About
-	}
+// applicable returns those of some tickets that still apply to the row.
+func (r Row) applicable(tickets []Ticket) []Ticket {
+	isOutdated := func(t Ticket) bool { return slices.Contains(r.Outdated, t.name()) }
+	// Release 0755a3ee recorded only the claim that a return had refuted, so any ticket beside it may be as old.
+	mayAllBeOld := r.ReturnedAt.IsZero() && slices.ContainsFunc(tickets, isOutdated)
 
-	for _, other := range ofRun {
-		t := accepting(k.ticketsFor(target, other), server)
-		if t.Whole && reproducer.SameBug(other.Signature, v.Signature) && !k.apart(target, v.Signature, t) {
-			return t.About
-		}
-	}
-	return ""
+	return slices.DeleteFunc(slices.Clone(tickets), func(t Ticket) bool {
+		return isOutdated(t) || !t.isClaim() && (r.State.gone() || mayAllBeOld)
+	})
 }
 
-// accepting returns the ticket that accepts a bug in a server, or the zero value. A bug that was declared gone stays
-// so, even if its old ticket is still in the file.
+// accepting returns the ticket that accepts a bug in a server, or the zero value. A claim that the bug is gone
+// outweighs any other ticket.
 func accepting(tickets []Ticket, server string) (accepts Ticket) {
 	for _, t := range slices.Backward(tickets) {
 		_, affected := t.For(history.Test{Target: server})
-		if t.Settles != "" && (!affected || !t.Tolerates()) {
+		if t.isClaim() && (!affected || !t.Tolerates()) {
 			return Ticket{}
 		}
 		if affected {
@@ -106,39 +101,39 @@ func accepting(tickets []Ticket, server string) (accepts Ticket) {
 	return accepts
 }
 
-// apart reports whether earlier nights have found a signature in another row than that of a ticket.
-func (k Known) apart(target, signature string, t Ticket) bool {
-	for _, r := range rowsOf(k.Findings) {
-		if r[0].Target == target && r.has(signature) {
-			return !slices.ContainsFunc(r, func(f *Finding) bool { return t.Causes(f.Signature) })
-		}
-	}
-	return false
+// ticketsOf returns the tickets that list a finding of a row, whether or not they still apply.
+func (k Known) ticketsOf(r Row, f Finding) []Ticket {
+	return k.listing(r.Target, signature.Names{Current: f.Signature, Former: f.Formerly})
 }
 
-// ticketOf returns the ticket that speaks for a finding, and whether there is one. A claim that is not refuted goes
-// first.
-func (k Known) ticketOf(f *Finding, refuted []string) (Ticket, bool) {
-	tickets := k.ticketsFor(f.Target, Violation{Signature: f.Signature, Formerly: f.Formerly})
-	i := slices.IndexFunc(tickets, func(t Ticket) bool { return t.claims(refuted) })
-	if tickets == nil {
-		return Ticket{}, false
+// speaksFor returns the ticket that speaks for a finding of a row, or the zero value. A claim goes first.
+func (k Known) speaksFor(r Row, f Finding) Ticket {
+	tickets := r.applicable(k.ticketsOf(r, f))
+	if len(tickets) == 0 {
+		return Ticket{}
 	}
-	return tickets[max(i, 0)], true
+	return tickets[max(0, slices.IndexFunc(tickets, Ticket.isClaim))]
 }
 
-// TooBroad returns a warning for each ticket that names no target, and that covers findings of several.
-func (k Known) TooBroad(findings []Finding) (warnings []string) {
+// Doubts returns a warning for each ticket that may cover more or less than it seems to. tested has the job's targets.
+func (k Known) Doubts(rows Rows, tested []string) (warnings []string) {
 	for _, t := range k.Tickets {
-		var targets []string
-		for _, f := range findings {
-			if t.lists(f.Target, f.Signature) {
-				targets = append(targets, f.Target)
+		known := tested
+		var covered []string
+		for _, r := range slices.Concat(k.Rows, rows) {
+			known = distinct(known, []string{r.Target})
+			if t.isFor(r.Target) && slices.ContainsFunc(t.Signatures, r.has) {
+				covered = distinct(covered, []string{r.Target})
 			}
 		}
-		if targets = distinct(targets); len(targets) > 1 {
+
+		switch {
+		case len(covered) > 1:
 			warnings = append(warnings, fmt.Sprintf("the entry for %s names no target, so it covers %s, which may have "+
-				"different bugs; add 'target: NAME' to it", t.Signatures[0], prose.List(targets)))
+				"different bugs; add 'target: NAME' to it", t.Signatures[0], prose.List(covered)))
+		case len(tested) > 0 && !slices.ContainsFunc(known, t.isFor):
+			warnings = append(warnings, fmt.Sprintf("the entry for %s has no effect: its target is %q, but this job tests %s",
+				t.Signatures[0], t.Target, prose.List(tested)))
 		}
 	}
 	return warnings

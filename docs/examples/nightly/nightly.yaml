@@ -1,4 +1,5 @@
 about: etcd and Consul under the default workloads and faults
+findings: findings.yaml
 defaults: run
 fleet: docker
 flags: {time-limit: 3m}

@@ -1,0 +1,157 @@
+package tracking
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// Kind says why a run was made.
+type Kind int
+
+// The kinds of runs.
+const (
+	Planned Kind = iota // a test case, or a run of a search
+	Repeat              // of an example
+	Try                 // in making a reproducer
+)
+
+// A Run is a run that has ended. Its Example describes it, without what depends on a violation.
+type Run struct {
+	Example
+	// Number identifies it for the caller. Carried says that an earlier search has made it, and never reported it.
+	Number  int
+	Carried bool
+	Kind    Kind
+	Started time.Time
+	// Server is the target with its version. Deployment adds the options that change it, and is empty if not known.
+	Server, Deployment string
+	// Violations are the unexpected ones, accepted or not.
+	Violations []Violation
+	// Unacceptable says that no ticket can let it pass, as when its test case forbids a signature.
+	Unacceptable bool
+	// Judged says that it has passed or has a violation.
+	Judged bool
+	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
+	Stopped []string
+	Calls   int
+
+	// Source, Of and Sought are the source, the example and the signatures that a repeat or a try is for.
+	Source, Of string
+	Sought     []string
+	// RuledOut has those that it could have shown, but did not. Inconclusive says why it has ruled out none.
+	RuledOut     []string
+	Inconclusive string
+	// Abnormal says that a repeat has hung or crashed.
+	Abnormal bool
+	// Shrinks is the signature whose shrinking has ended with this try. If that has a Rate, it has the reproducer.
+	Shrinks string
+	Rate    reproducer.Rate
+}
+
+// A Violation is one kind of violation in a run.
+type Violation struct {
+	Signature string `json:"signature"`
+	Why       string `json:"why"`
+	// Formerly has the broader signatures that earlier releases gave it.
+	Formerly []string `json:"formerly,omitempty"`
+	// Had is what the run had had when it showed the violation.
+	Had *reports.Conditions `json:"had,omitempty"`
+	// Expected says that the test case allows it, so that it is no finding.
+	Expected bool `json:"expected,omitempty"`
+}
+
+// Names returns its signature, and the former ones.
+func (v Violation) Names() signature.Names {
+	return signature.Names{Current: v.Signature, Former: v.Formerly}
+}
+
+// A Hit is a run with one of its violations.
+type Hit struct {
+	Run       *Run
+	Violation Violation
+	// Fails says that no ticket accepts it.
+	Fails bool
+}
+
+func (h Hit) fails() bool { return h.Fails }
+
+func (h Hit) sighting() reports.Sighting {
+	return reports.Sighting{At: h.Run.Started, Server: h.Run.Server}
+}
+
+// An Example is a run that is kept for a finding.
+type Example struct {
+	// ID names its directory among the remembered runs. Dir is that in the record, if it is one of tonight's.
+	ID  string `json:"id"`
+	Dir string `json:"-"`
+	// Job and Class name its series and its test case.
+	Job   string `json:"job"`
+	Class string `json:"class"`
+	// Signature and Sentence describe its violation, and Command repeats it.
+	Signature string `json:"signature,omitempty"`
+	Sentence  string `json:"sentence,omitempty"`
+	Command   string `json:"command,omitempty"`
+	// Settings are its values of the flags that describe the load. Profile has chosen the server's from its seed.
+	Settings map[string]string `json:"settings,omitempty"`
+	Profile  string            `json:"profile,omitempty"`
+	// Had is what it had had when it showed the finding. A repeat needs the same. Earlier releases did not record it,
+	// but Raced says whether their run had the race detector.
+	Had   *reports.Conditions `json:"had,omitempty"`
+	Raced bool                `json:"raced,omitempty"`
+	// Ignored has the signatures of known bugs that its faults may trigger, and that the job avoids.
+	Ignored []string `json:"ignored,omitempty"`
+	// Shrunk says that a night has tried to make a reproducer of it. Measured says that it is a try of one, which is in
+	// its directory, and whose fresh tries began the count of repeats.
+	Shrunk   bool `json:"shrunk,omitempty"`
+	Measured bool `json:"measured,omitempty"`
+}
+
+// Path returns its directory. evidence is that of the remembered runs, or empty.
+func (e Example) Path(evidence string) string {
+	if e.Dir != "" || evidence == "" {
+		return e.Dir
+	}
+	return filepath.Join(evidence, e.ID)
+}
+
+// NeedsRaceDetector reports whether the example had the race detector.
+func (e Example) NeedsRaceDetector() bool {
+	return e.Raced || e.Had != nil && slices.Contains(e.Had.Instruments, checking.RaceDetector)
+}
+
+// exampleOf returns a run as the example of one of its violations.
+func (r *Run) exampleOf(v Violation) Example {
+	const maxSentence = 400
+	e := r.Example
+	e.Signature = v.Signature
+	e.Sentence = foreign.Clip(strings.TrimSuffix(v.Why, ".")+".", maxSentence)
+	e.Had = v.Had
+	e.Measured = false
+	return e
+}
+
+// exampleIn returns a run as an example of the first of the row's findings that it shows.
+func (r Row) exampleIn(run *Run) (e Example) {
+	for _, f := range slices.Backward(r.Findings) {
+		if v, ok := run.violation(f.Signature); ok {
+			e = run.exampleOf(v)
+		}
+	}
+	return e
+}
+
+func (r *Run) violation(name string) (Violation, bool) {
+	i := slices.IndexFunc(r.Violations, func(v Violation) bool { return v.Signature == name })
+	if i < 0 {
+		return Violation{}, false
+	}
+	return r.Violations[i], true
+}
