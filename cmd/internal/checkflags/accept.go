@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,10 +58,10 @@ type acceptedFinding struct {
 	When string `yaml:"when"`
 	// AtMost limits how often each checker may find the bug in a run, beyond which the verdict is unknown. It is a count,
 	// a share of the checker's items, a count for each hour, or a sum of these: "3", "2%", "10/h" or "3+2%".
-	AtMost *string `yaml:"at_most"`
+	AtMost string `yaml:"at_most"`
 	// AtMostEpisodes does that for a bug that strikes many items at once. Findings within 3 s are one episode, and a
 	// percentage is of the run's faults.
-	AtMostEpisodes *string `yaml:"at_most_episodes"`
+	AtMostEpisodes string `yaml:"at_most_episodes"`
 }
 
 // oneOrMore is a value or a list of values.
@@ -76,7 +77,32 @@ func (m *oneOrMore) UnmarshalYAML(decode func(any) error) error {
 	return decode((*[]string)(m))
 }
 
-var commit = regexp.MustCompile(`^[0-9a-fA-F]{6,64}$`)
+var (
+	commit     = regexp.MustCompile(`^[0-9a-fA-F]{6,64}$`)
+	truthValue = regexp.MustCompile(`(?i)^(true|false|yes|no|y|n|on|off)$`)
+)
+
+// checkValues refuses a field that would pass for absent, or whose "false" would count as a text. Unlike
+// [yamlfile.Document.CheckPlain], it allows the aliases and the empty "findings:" that released files may have.
+func checkValues(doc *yamlfile.Document) error {
+	var file map[string][]map[string]oneOrMore
+	if err := doc.Decode(&file); err != nil {
+		return err
+	}
+	for i, entry := range file["findings"] {
+		for _, field := range slices.Sorted(maps.Keys(entry)) {
+			path := fmt.Sprintf("findings[%d].%s", i, field)
+			switch text := oneLine(strings.Join(entry[field], " ")); {
+			case text == "":
+				return doc.Wrap(path, errors.New("the value is missing; give one, in quotes if it begins with #, "+
+					"or remove the field"))
+			case truthValue.MatchString(text) && field != "target" && field != "id": // those are names
+				return doc.Wrap(path, fmt.Errorf("%q is a truth value; give a text, or remove the field", text))
+			}
+		}
+	}
+	return nil
+}
 
 func (e acceptedFinding) ticket() (t tracking.Ticket, err error) {
 	switch {
@@ -89,9 +115,7 @@ func (e acceptedFinding) ticket() (t tracking.Ticket, err error) {
 		t.Settles = reports.StateFixed
 		t.Claim = "fixed in " + prose.List(e.Fixed)
 	}
-	if !slices.ContainsFunc(e.Fixed, func(fix string) bool { return !commit.MatchString(fix) }) {
-		e.Fixed = nil
-	}
+	e.Fixed = slices.DeleteFunc(e.Fixed, commit.MatchString) // only releases say where the bug is tolerated
 
 	t.Whole = e.Ticket != "" || t.Settles != ""
 	e.Reason = cmp.Or(oneLine(e.Ticket+" "+e.Reason), t.Claim)
@@ -105,7 +129,7 @@ func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 	b := history.KnownBug{
 		ID: e.ID, About: e.Reason, Signatures: e.Signatures, Target: e.Target,
 		Library: e.Library, Since: e.Since, Fixed: e.Fixed, LastSeen: e.LastSeen, When: history.Precondition(e.When),
-		Tolerated: true,
+		AtMost: history.Bound(e.AtMost), AtMostEpisodes: history.Bound(e.AtMostEpisodes), Tolerated: true,
 	}
 	if e.Signature != "" || len(e.Signatures) == 0 {
 		b.Signatures = slices.Insert(b.Signatures, 0, e.Signature)
@@ -130,24 +154,14 @@ func (e acceptedFinding) knownBug() (history.KnownBug, error) {
 	case b.When != "" && !slices.Contains(precondition.All(), b.When):
 		return b, fmt.Errorf("unknown precondition %q; choose from %s", e.When, cmdline.Join(precondition.All()))
 	}
-
-	var timesErr, episodesErr error
-	b.AtMost, timesErr = boundOf("at_most", e.AtMost)
-	b.AtMostEpisodes, episodesErr = boundOf("at_most_episodes", e.AtMostEpisodes)
-	return b, errors.Join(timesErr, episodesErr)
+	return b, errors.Join(checkBound("at_most", b.AtMost), checkBound("at_most_episodes", b.AtMostEpisodes))
 }
 
-func boundOf(field string, text *string) (history.Bound, error) {
-	if text == nil {
-		return "", nil
+func checkBound(field string, bound history.Bound) error {
+	if _, err := bound.Limit(0, 0); err != nil {
+		return fmt.Errorf("%s: %w", field, err)
 	}
-	if *text == "" {
-		return "", fmt.Errorf("%s is empty; leave it out to accept any number", field)
-	}
-	if _, err := history.Bound(*text).Limit(0, 0); err != nil {
-		return "", fmt.Errorf("%s: %w", field, err)
-	}
-	return history.Bound(*text), nil
+	return nil
 }
 
 func (e acceptedFinding) checkVersions() error {
@@ -173,6 +187,8 @@ type Accept struct {
 	tickets []tracking.Ticket
 	// findings has those that a run tolerates.
 	findings []history.KnownBug
+	// warnings name the placeholders of a night's page that were pasted unchanged. Released files may have them.
+	warnings []string
 }
 
 func (a *Accept) String() string { return a.path }
@@ -205,11 +221,17 @@ func (a *Accept) Set(path string) error {
 	if err != nil {
 		return err
 	}
+	if err := checkValues(doc); err != nil {
+		return err
+	}
 	for i, e := range file.Findings {
+		line, _ := doc.Locate(fmt.Sprintf("findings[%d]", i))
 		t, err := e.ticket()
 		if err != nil {
-			line, _ := doc.Locate(fmt.Sprintf("findings[%d]", i))
 			return fmt.Errorf("%s:%d: %w", path, line, err)
+		}
+		if e.Ticket == "NAME OR URL" || e.Obsolete == "REASON" {
+			a.warnings = append(a.warnings, fmt.Sprintf("line %d: replace the placeholder with your own text", line))
 		}
 		a.tickets = append(a.tickets, t)
 	}

@@ -18,7 +18,7 @@ import (
 // WarnOfMistakes names the accepted signatures that no finding can have. They are no error, because they hide nothing,
 // and one file may serve programs with different checkers.
 func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
-	var mistakes []string
+	mistakes := slices.Clone(a.warnings)
 	for _, accepted := range a.tickets {
 		if accepted.Settles == "" && strings.HasPrefix(strings.ToLower(accepted.About), "fixed") {
 			mistakes = append(mistakes, fmt.Sprintf("%.200q is accepted, so its return would pass; if it is fixed, "+
