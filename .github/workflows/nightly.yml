@@ -251,7 +251,9 @@ jobs:
         if: ${{ !steps.cached.outputs.cache-matched-key }}
         env:
           GH_TOKEN: ${{ github.token }}
-        run: .github/actions/suite/recall memory memory memory- || echo lost=true >>"$GITHUB_OUTPUT"
+        run: |
+          .github/actions/suite/recall memory memory memory- ||
+            if [ $? = 10 ]; then echo expired=true; else echo lost=true; fi >>"$GITHUB_OUTPUT"
       - run: make build
       - name: Merge the shards, and add the night to the memory
         id: night
@@ -269,8 +271,8 @@ jobs:
           name: memory
           path: memory
           overwrite: true # that of an earlier attempt
-          retention-days: 3
-      - name: Open an issue for each finding
+          retention-days: 30 # GitHub evicts the cache after seven days without a run
+      - name: Open, update and close the issues of the findings
         if: always() && steps.night.outcome != 'skipped'
         env:
           GH_TOKEN: ${{ github.token }}
@@ -291,6 +293,9 @@ jobs:
       - name: Fail if the night ran without its memory
         if: always() && steps.recall.outputs.lost == 'true'
         run: echo "::error::The memory could not be restored, and was left as it is." && exit 255
+      - name: Fail once if the memory has expired
+        if: always() && steps.recall.outputs.expired == 'true'
+        run: echo "::error::The memory had expired, so this night began a new one." && exit 255
   pages:
     needs: report
     # A new repository has no Pages. docs/project/contributing.md says how to turn this job on.

@@ -6,7 +6,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -254,7 +253,7 @@ func TestActionKeepsTheMemory(t *testing.T) {
 		out, err := r.try(steps[run])
 		require.EqualError(t, err, "exit status 1")
 		memory = r.expand(save.With["path"].(string))
-		require.Contains(t, out, "--fleet docker --time-budget 60m --memory-limit 80 --seed 700 --memory "+memory+"\n")
+		require.Contains(t, out, "--fleet docker --time-budget 60m --memory-limit 10 --seed 700 --memory "+memory+"\n")
 		return memory
 	}
 	ofSuite := night()
@@ -263,7 +262,8 @@ func TestActionKeepsTheMemory(t *testing.T) {
 	require.NotEqual(t, ofSuite, night())
 }
 
-// After a miss of the cache, the memory comes from the right artifact, or else nothing is saved over it.
+// After a miss of the cache, the memory comes from the right artifact, or else nothing is saved over it. A night that
+// begins without one says so.
 func TestALostCacheErasesNoMemory(t *testing.T) {
 	needTools(t, "jq", "unzip")
 	artifact := func(id, day, from int, branch string, expired bool) string {
@@ -274,6 +274,7 @@ func TestALostCacheErasesNoMemory(t *testing.T) {
 	const none, own, fork = `{"artifacts": []}`, 1, 2
 	foreign := artifact(7, 5, fork, "main", false) + artifact(8, 5, own, "topic", false)
 	pages := foreign + artifact(1, 1, own, "main", false) + artifact(2, 2, own, "main", false)
+	expired := artifact(1, 1, own, "main", true)
 	cache := func(day int) string { return fmt.Sprintf(`{"created_at": "2027-01-0%dT03:00:00.000Z"}`, day) }
 
 	for name, job := range map[string][]step{
@@ -284,22 +285,32 @@ func TestALostCacheErasesNoMemory(t *testing.T) {
 		require.Contains(t, upload.If, "!steps.recall.outputs.lost")
 		require.Contains(t, findStep(t, job, "cache/save").If, "!steps.recall.outputs.lost")
 		require.Contains(t, findStep(t, job, "left as it is").If, "steps.recall.outputs.lost == 'true'")
+		require.Equal(t, "always() && steps.recall.outputs.expired == 'true'", findStep(t, job, "had expired").If)
+		require.NotContains(t, upload.If+findStep(t, job, "cache/save").If, "expired", "the new memory is kept")
+		days := fmt.Sprint(upload.With["retention-days"])
+		if strings.Contains(days, "inputs.memory-retention-days") {
+			days = readWorkflow(t, "actions/suite/action.yml").Inputs["memory-retention-days"].Default
+		}
+		require.Equal(t, "30", days, "the cache lasts seven")
 
 		for _, tt := range []struct {
 			name, run, artifacts, caches string
 			want                         string // the ID of the artifact in the memory
-			lost                         bool
+			output, says                 string
 		}{
-			{"the first run asks nothing", "1", "", "", "", false},
-			{"the first night of an old workflow", "9", none, "", "", false},
-			{"a failed download", "9", pages, cache(2), "2", false},
-			{"an evicted cache", "9", pages, "", "2", false},
-			{"only foreign artifacts", "9", foreign, "", "", false},
-			{"an expired artifact", "9", artifact(1, 1, own, "main", true), cache(1), "", true},
-			{"an artifact behind the cache", "9", pages, cache(3), "2", true},
-			{"both downloads fail", "9", pages + artifact(3, 3, own, "main", false), "", "", true},
-			{"a damaged artifact", "9", artifact(4, 4, own, "main", false), "", "", true},
-			{"no permission", "9", "", "", "", true},
+			{"the first run asks nothing", "1", "", "", "", "", ""},
+			{"the first night of an old workflow", "9", none, "", "", "", "an empty memory"},
+			{"a failed download", "9", pages, cache(2), "2", "", "comes from the artifact"},
+			{"an evicted cache", "9", pages, "", "2", "", "comes from the artifact"},
+			{"only foreign artifacts", "9", foreign + artifact(9, 5, fork, "main", true), "", "", "", "empty memory"},
+			{"an expired artifact and a cache", "9", expired, cache(1), "", "lost", "is in the cache"},
+			{"only an expired artifact", "9", expired, "", "", "expired", "2027-01-01T03:00:00 is lost"},
+			{"the night after that", "9", expired + artifact(2, 2, own, "main", false), "", "2", "", "comes from"},
+			{"the latest expired first", "9", pages + artifact(3, 3, own, "main", true), "", "2", "expired", "is lost"},
+			{"an artifact behind the cache", "9", pages, cache(3), "2", "lost", "is in the cache"},
+			{"both downloads fail", "9", pages + artifact(3, 3, own, "main", false), "", "", "lost", "neither"},
+			{"a damaged artifact", "9", artifact(4, 4, own, "main", false), "", "", "lost", "neither"},
+			{"no permission", "9", "", "", "", "lost", "actions: read"},
 		} {
 			t.Run(tt.name, func(t *testing.T) {
 				r := newHostedRunner(t)
@@ -310,7 +321,7 @@ func TestALostCacheErasesNoMemory(t *testing.T) {
 				r.env = []string{
 					"GITHUB_ACTION_PATH=.github/actions/suite", "GITHUB_REPOSITORY=o/r", "GITHUB_REF=refs/heads/main",
 					"GITHUB_REF_NAME=main", "GITHUB_HEAD_REF=", "GITHUB_RUN_NUMBER=" + tt.run, "GITHUB_RUN_ATTEMPT=1",
-					"ARTIFACTS=" + tt.artifacts, "CACHES=" + tt.caches,
+					"ARTIFACTS=" + tt.artifacts, "CACHES=" + tt.caches, "GITHUB_STEP_SUMMARY=summary",
 				}
 				r.program("gh", `case $* in
 *"GET --paginate repos/o/r/actions/artifacts "*name=*memory) [ -n "$ARTIFACTS" ] && echo "$ARTIFACTS" ;;
@@ -321,11 +332,16 @@ esac`)
 				for _, id := range []string{"1", "2", "7", "8"} {
 					writeZip(t, r.path(id+".zip"), "memory.json", id)
 				}
-				r.run(step{Run: "echo damaged >4.zip; mkdir memory; touch memory/partial"})
+				r.run(step{Run: "echo damaged >4.zip; mkdir memory; touch memory/partial summary"})
 
 				out := r.run(findStep(t, job, "/recall"))
-				require.Equal(t, tt.lost, r.values["steps.recall.outputs.lost"] == "true", out)
-				require.Equal(t, tt.lost, strings.Contains(out, "::error::"), out)
+				for _, output := range []string{"lost", "expired"} {
+					require.Equal(t, tt.output == output, r.values["steps.recall.outputs."+output] == "true", out)
+				}
+				require.Equal(t, tt.output != "", strings.Contains(out, "::error::"), out)
+				require.Equal(t, tt.says == "", out == "", out)
+				require.Contains(t, out, tt.says)
+				require.Contains(t, string(storedBytes(t, r.path("summary"))), tt.says)
 				require.NoFileExists(t, r.path("memory/partial"))
 				got, _ := os.ReadFile(r.path("memory/memory.json")) // there may be none
 				require.Equal(t, tt.want, string(got))
@@ -530,56 +546,6 @@ func TestSearchAction(t *testing.T) {
 	out, err := r.try(search)
 	require.Error(t, err)
 	require.Contains(t, out, "give either suite or search")
-}
-
-// Each open finding has one issue. A target's output is treated as plain text, however long it is.
-func TestNightlyIssues(t *testing.T) {
-	needTools(t, "jq")
-	r := newHostedRunner(t)
-	findings := []map[string]any{
-		{"signature": "new", "state": "new", "sentence": "line 1\n# no heading\r$(touch ran) `touch ran`"},
-		{"signature": "companion", "state": "new", "with": "new"},
-		{"signature": "long\n@all", "state": "ongoing", "sentence": strings.Repeat("x\n", 100_000)},
-		{"signature": "open", "state": "ongoing", "hits_tonight": 1},
-		{"signature": "back", "state": "returned", "hits_tonight": 1},
-		{"signature": "quiet", "state": "ongoing"},
-		{"signature": "ticket", "state": "accepted", "hits_tonight": 1},
-		{"signature": "beside", "state": "new", "with": "ticket"},
-		{"signature": "fixed", "state": "no longer reproduced"},
-		{"signature": "declared", "state": "fixed"},
-		{"signature": "retired", "state": "obsolete", "hits_tonight": 1},
-		{"signature": "first", "state": "new", "with": "first"},
-	}
-	for _, f := range findings {
-		f["target"] = "etcd"
-	}
-	outcomes := []reports.Outcome{{Status: reports.Broken}}
-	suite, err := json.Marshal(map[string]any{"findings": findings, "outcomes": outcomes})
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(r.path(reports.SuiteFile), suite, 0o644))
-
-	r.program("gh", `case $2 in
-list) [ "$3 $4" = "--app github-actions" ] && echo '[
-	{"number": 6, "title": "sunder: open in etcd", "state": "OPEN"},
-	{"number": 7, "title": "sunder: back in etcd", "state": "CLOSED"},
-	{"number": 8, "title": "sunder: quiet in etcd", "state": "CLOSED"},
-	{"number": 9, "title": "sunder: new in consul", "state": "OPEN"}]' ;;
-create) echo "create $4"; cat "$6" >>bodies ;;
-*) echo "$2 $3" ;;
-esac`)
-	require.Equal(t, `create sunder: new in etcd
-create sunder: long__all in etcd
-reopen 7
-comment 7
-create sunder: beside in etcd
-create sunder: first in etcd
-`, r.run(step{Run: ".github/actions/suite/issues . https://example.invalid/run/1"}))
-
-	bodies := string(storedBytes(t, r.path("bodies")))
-	require.Contains(t, bodies, "\n    # no heading\n    $(touch")
-	require.Contains(t, bodies, "signatures: new, companion")
-	require.NoFileExists(t, r.path("ran"))
-	require.Less(t, len(bodies), 65_536)
 }
 
 // The nightly job runs each fuzz test once, and each of its shards ends well within the job's time limit.

@@ -29,10 +29,14 @@ inputs:
     description: how long GitHub keeps the artifact with the reports
     default: "7"
   memory-retention-days:
-    description: how long GitHub keeps the artifact NAME-memory, which replaces a lost cache; it should last until the next run
-    default: "3"
+    description: >-
+      how long GitHub keeps the artifact NAME-memory, which replaces a lost cache; a cache lasts only seven days without
+      a run, so keep it far longer; each night stores a copy, of up to --memory-limit
+    default: "30"
   issues:
-    description: if true, open one issue for each finding; the job needs the permission to write issues
+    description: >-
+      if true, keep an issue for each open row of findings, with its reproducer, and close it with the row; the job
+      needs the permission to write issues
     default: "false"
 runs:
   using: composite
@@ -122,7 +126,9 @@ runs:
         ARTIFACT: ${{ steps.output.outputs.name }}-memory
         KEY: ${{ steps.memory.outputs.key }}
         GH_TOKEN: ${{ github.token }}
-      run: bash "$GITHUB_ACTION_PATH/recall" "$MEMORY" "$ARTIFACT" "$KEY" || echo lost=true >>"$GITHUB_OUTPUT"
+      run: |
+        bash "$GITHUB_ACTION_PATH/recall" "$MEMORY" "$ARTIFACT" "$KEY" ||
+          if [ $? = 10 ]; then echo expired=true; else echo lost=true; fi >>"$GITHUB_OUTPUT"
     - name: Run the suite
       id: suite
       shell: bash
@@ -222,7 +228,7 @@ runs:
           !${{ steps.suite.outputs.name }}/*/data
           !${{ steps.suite.outputs.name }}/latest
         retention-days: ${{ inputs.retention-days }}
-    - name: Open an issue for each finding
+    - name: Open, update and close the issues of the findings
       if: always() && inputs.issues == 'true' && steps.suite.outputs.name
       shell: bash
       env:
@@ -235,3 +241,7 @@ runs:
       if: always() && steps.recall.outputs.lost == 'true'
       shell: bash
       run: echo "::error::The memory could not be restored, and was left as it is." && exit 255
+    - name: Fail once if the memory has expired
+      if: always() && steps.recall.outputs.expired == 'true'
+      shell: bash
+      run: echo "::error::The memory had expired, so this night began a new one." && exit 255

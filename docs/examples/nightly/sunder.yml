@@ -1,5 +1,6 @@
 # Runs a suite in containers every night, and remembers its findings (docs/etcd-consul/nightly.md#run-it-in-ci).
-# Copy it to .github/workflows, in a repository that has nightly.yaml, and sunder's source in tools/sunder.
+# Copy it to .github/workflows, in a repository that has nightly.yaml, findings.yaml, and sunder's source in
+# tools/sunder. To settle a finding, append one of the lines from its issue to findings.yaml.
 name: sunder
 on:
   schedule: [{cron: "17 2 * * *"}]
@@ -21,6 +22,7 @@ jobs:
       - uses: ./tools/sunder/.github/actions/suite
         with:
           suite: nightly.yaml
-          flags: --fleet docker --time-budget 60m --memory-limit 80 --seed ${{ github.run_number }}00
+          # The repository stores each night's memory for 30 days, so this limit costs up to 300 MiB.
+          flags: --fleet docker --time-budget 60m --memory-limit 10 --seed ${{ github.run_number }}00
           memory: true
           issues: true # if you remove this, remove its permission too
