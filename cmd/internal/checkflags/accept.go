@@ -50,7 +50,7 @@ type acceptedFinding struct {
 	// Since is the first release that has the bug, such as "v3.6.0".
 	Since string `yaml:"since"`
 	// Fixed is the commit that has fixed the bug; the entry then tolerates nothing. Or it has the first fixed release of
-	// each series that got a fix; the entry then tolerates the bug only in earlier releases.
+	// each series that got a fix; the entry then tolerates the bug only in earlier releases. A list may have both.
 	Fixed oneOrMore `yaml:"fixed"`
 	// LastSeen is the newest release that has shown the bug. Runs of later ones accept it too, and say so.
 	LastSeen string `yaml:"last_seen"`
