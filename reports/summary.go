@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -154,10 +155,36 @@ func (r Run) firstFinding() (first *Finding) {
 	return first
 }
 
-// variants are the options that go into [Summary].Variant.
-var variants = []string{
-	"bug", "serializable", "consistency", "image", "target-flag", "latency", "schedule",
-	"server-config", "tls", "auth", "restore", "limits",
+// formerVariant has the options of earlier releases that change the system under test, each with its default. A run
+// now records its own variant, so the list does not grow.
+var formerVariant = []string{
+	"bug=", "serializable=false", "consistency=", "image=", "target-flag=", "latency=0s", "schedule=", "server-config=",
+	"tls=false", "auth=false", "restore=false", "limits=", "source=", "program=", "hosts=", "attach=", "speed=1",
+	"disk-faults=false", "sync=", "wait=0", "min-replicas-to-write=0", "rules=bully", "decrees=multi", "fencing=true",
+	"recipe=own",
+}
+
+// variantOf returns [Summary].Variant. It keeps the order of [formerVariant], so that stored summaries match new ones.
+func variantOf(t history.Test) string {
+	var words []string
+	unlisted := maps.Clone(t.Variant)
+	for _, option := range formerVariant {
+		name, byDefault, _ := strings.Cut(option, "=")
+		value, isPart := t.Variant[name]
+		if t.Variant == nil {
+			value = t.Options[name]
+			isPart = value != "" && value != byDefault && !slices.Contains(t.Drawn, name)
+		}
+		if isPart {
+			words = append(words, name+"="+value)
+		}
+		delete(unlisted, name)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(unlisted)) {
+		words = append(words, name+"="+unlisted[name])
+	}
+	return strings.Join(words, " ")
 }
 
 // describe fills in the parts of a summary that are known before the run.
@@ -171,6 +198,7 @@ func describe(t history.Test) Summary {
 		Promise:   t.Promise,
 		Unchecked: t.Unchecked,
 		Bug:       cmp.Or(t.Bug, t.Options["bug"]),
+		Variant:   variantOf(t),
 		Seed:      t.Seed,
 		Started:   t.Started,
 		Command:   t.Command,
@@ -178,14 +206,6 @@ func describe(t history.Test) Summary {
 		AnySize:   slices.Contains(t.Drawn, "nodes"),
 	}
 	s.AnyWorkload = slices.Contains(t.Drawn, "workload")
-	for _, name := range variants {
-		if v := t.Options[name]; v != "" && v != "false" && v != "0s" && !slices.Contains(t.Drawn, name) {
-			if s.Variant != "" {
-				s.Variant += " "
-			}
-			s.Variant += name + "=" + v
-		}
-	}
 	return s
 }
 

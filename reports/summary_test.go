@@ -27,6 +27,29 @@ func TestRandomizedSettingsDoNotSplitTestCases(t *testing.T) {
 	require.NotEqual(t, cell(drawn, "", "n1"), cell(nil, "", "n1"))
 }
 
+func TestVariant(t *testing.T) {
+	type options = map[string]string
+	for _, tt := range []struct {
+		name string
+		test history.Test
+		want string
+	}{
+		{"recorded", history.Test{Variant: options{"a": "x", "auth": "true", "tls": "true"}}, "tls=true auth=true a=x"},
+		{"recorded as empty", history.Test{Variant: options{}, Options: options{"sync": "always"}}, ""},
+		{"old", history.Test{Options: options{"sync": "always", "tls": "true", "nodes": "3"}}, "tls=true sync=always"},
+		{"old defaults", history.Test{Options: options{"wait": "0", "rules": "bully", "decrees": "multi"}}, ""},
+		{"old and turned off", history.Test{Options: options{"fencing": "false", "tls": "false"}}, "fencing=false"},
+		{"old and randomized", history.Test{Options: options{"speed": "4"}, Drawn: []string{"speed"}}, ""},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			tt.test.Version = 1
+			b := reportstest.NewBuilder(t)
+			b.Note(history.Controller, history.FTest, "", tt.test)
+			require.Equal(t, tt.want, reports.Run{History: &b.History}.Summarize().Variant)
+		})
+	}
+}
+
 func TestUnknownRunIsSummarizedByItsCause(t *testing.T) {
 	b := reportstest.NewBuilder(t)
 	r := reports.Run{History: &b.History, Results: []checking.Result{

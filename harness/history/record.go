@@ -132,6 +132,9 @@ type Test struct {
 	// Caveat says which guarantee the target, by its documentation, does not give. It may be empty.
 	Caveat  string            `json:"caveat,omitempty"`
 	Options map[string]string `json:"options,omitempty"` // the run's flags, by name
+	// Variant has the options that the user gave and that change the system under test. It is nil if the run did not
+	// record them.
+	Variant map[string]string `json:"variant,omitzero"`
 	// Drawn names the options that were chosen at random from the seed.
 	Drawn []string          `json:"drawn,omitempty"`
 	Build map[string]string `json:"build,omitempty"` // the versions of sunder, Go and the kernel

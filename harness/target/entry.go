@@ -71,6 +71,9 @@ type Entry struct {
 	// Bugs lists the bugs that can be planted in the target. If sunder builds the target's program from source, only
 	// the version's "+bugs" edition contains them; see [Entry.Built].
 	Bugs []Bug
+	// Incidental names the options that do not change the system under test, such as a log level. Every other option is
+	// a part of a run's variant, so a run with one value never counts as a repeat of a run with another.
+	Incidental []string
 	// New declares the target's options. The function that it returns fails if they or the config are invalid.
 	New func(options *flag.FlagSet) func(Config) (Target, error)
 }
