@@ -24,6 +24,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
@@ -111,7 +112,7 @@ func (f *nightFlags) repeater(say io.Writer, share, left time.Duration) repeats.
 
 // repeatOf returns the reproducer of the example in a directory, for tonight's server.
 //
-// What the memory has stored is data. It supplies only the steps, their speed and [reproducer.LoadFlags], which are
+// What the memory has stored is data. It supplies only the steps, their speed and the [runflag.Load] flags, which are
 // validated like a command line. All else comes from tonight's arguments,
 // and from what they randomize with the example's seed and profile.
 func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run repeats.Run, err error) {
@@ -133,7 +134,7 @@ func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run rep
 	}
 
 	settings, options := stored.Settings(), reproducer.Flags(p.Test.About.Options)
-	fromMemory := reproducer.LoadFlags
+	fromMemory := runflag.With(runflag.Load)
 	if isTry {
 		fromMemory = append(slices.Clip(fromMemory), "speed") // the times of the steps depend on it
 	}

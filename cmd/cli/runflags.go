@@ -49,12 +49,6 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 
 // plan turns the parsed flags into a test. Its errors are usage errors. The caller closes its target.
 func (f *runFlags) plan() (*spec.Plan, error) {
-	var empty error
-	f.flags.Visit(func(flag *pflag.Flag) { empty = cmp.Or(empty, cmdline.CheckValue(flag.Name, spec.FlagValue(flag))) })
-	if empty != nil {
-		return nil, empty
-	}
-
 	p, err := f.spec.Plan()
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
@@ -59,7 +60,7 @@ func (f *suiteFlags) rules() suite.Rules {
 		if flags.Lookup(name) == nil {
 			return fmt.Errorf("sunder run has no flag --%s", name)
 		}
-		if value == "" && cmdline.NeedsValue(name) {
+		if value == "" && runflag.Has(name, runflag.NeedsValue) {
 			return nil // it cancels a flag of the suite, or else is refused with its test
 		}
 		value, err := targetset.ResolveExample(name, value)

@@ -14,7 +14,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -316,7 +316,7 @@ func (e entry) cells(
 	}
 	maps.Copy(flags, own)
 	maps.DeleteFunc(flags, func(name, value string) bool { // an entry may cancel a flag of the suite
-		return value == "" && common[name] != "" && cmdline.NeedsValue(name)
+		return value == "" && common[name] != "" && runflag.Has(name, runflag.NeedsValue)
 	})
 	if flags["schedule"] != "" && slices.ContainsFunc(e.Nemesis, func(name string) bool { return name != asRun }) {
 		return nil, ".nemesis", errors.New("a schedule replaces the nemesis; remove one of them")

@@ -5,6 +5,8 @@ import (
 	"regexp"
 
 	"github.com/spf13/pflag"
+
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 )
 
 // settingsPair matches the target flags that hold a whole configuration.
@@ -19,7 +21,7 @@ func RefuseSecondFiles(flags *pflag.FlagSet, isTargetFile func(string) bool) {
 			}
 		}
 	}
-	for _, name := range []string{"accept", "attach", "attempts", "hosts", "ledger", "run", "schedule"} {
+	for _, name := range append(runflag.With(runflag.OneFile), "attempts", "run") { // these two are of other commands
 		guard(name, func(string) []string { return []string{"--" + name} })
 	}
 	guard("target", func(text string) []string {

@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -235,9 +236,10 @@ func (e *End) noteOptions(dir string, s reports.Summary) {
 	options := test.Options
 
 	e.Deployment = strings.TrimSpace(s.Target + " " + s.Variant)
-	for _, flag := range []string{"target", "source", "program", "server-config", "hosts", "attach"} {
+	for _, flag := range runflag.With(runflag.Path) {
 		isBuiltIn := flag == "target" && tracking.TargetOf(options[flag]) == tracking.TargetOf(s.Target)
-		if path, err := filepath.Abs(options[flag]); err == nil && options[flag] != "" && !isBuiltIn {
+		isServerFile := runflag.Has(flag, runflag.Server) && options[flag] != "" && !isBuiltIn
+		if path, err := filepath.Abs(options[flag]); err == nil && isServerFile {
 			e.Deployment += " " + path
 		}
 	}
@@ -246,7 +248,7 @@ func (e *End) noteOptions(dir string, s reports.Summary) {
 	}
 
 	e.Profile = options["profile"]
-	maps.DeleteFunc(options, func(flag, _ string) bool { return !slices.Contains(reproducer.LoadFlags, flag) })
+	maps.DeleteFunc(options, func(flag, _ string) bool { return !runflag.Has(flag, runflag.Load) })
 	if s.Faults == 0 && options != nil { // a repeat would test too little if its nemesis again did nothing
 		options["nemesis"] = "none"
 		delete(options, "hold")

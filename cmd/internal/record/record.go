@@ -187,7 +187,7 @@ type End struct {
 	Counts map[string]Count `json:"counts,omitempty"`
 	// Outdated has a warning for each signature of an earlier release that matched a crash of the run.
 	Outdated []string `json:"outdated,omitempty"`
-	// Settings are the values of [reproducer.LoadFlags] in a run with violations, and Profile has randomized the others.
+	// Settings are the values of the flags of the load in a run with violations, and Profile has randomized the others.
 	Settings map[string]string `json:"settings,omitempty"`
 	Profile  string            `json:"profile,omitempty"`
 	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.

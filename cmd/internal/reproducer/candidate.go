@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -23,7 +24,7 @@ type candidate struct {
 }
 
 // faultFlags choose the faults of a run without steps.
-var faultFlags = []string{"hold", "ledger", "nemesis", "rest", "schedule"}
+var faultFlags = runflag.With(runflag.Faults)
 
 // reproducer returns the candidate as a reproducer of the finding of base. The limit is raised to that of one round.
 func (c candidate) reproducer(base Reproducer, limit time.Duration) Reproducer {
@@ -225,10 +226,7 @@ func (r round) within(size int) round {
 
 // essential are the flags that say what is tested and what counts as a violation. Without one, the same symptom might
 // have another cause.
-var essential = slices.Concat(ServerFlags, LoadFlags, faultFlags, []string{
-	"accept", "attach", "consistency-model", "fleet", "hosts", "known-bugs", "launch-timeout", "min-rate",
-	"recover-timeout", "threshold",
-})
+var essential = runflag.With(runflag.Program | runflag.Load | runflag.Faults | runflag.Essential)
 
 // fewerSettings returns the candidate without all its unusual settings, and without each one.
 func (c candidate) fewerSettings() (all []reduction) {
@@ -238,7 +236,7 @@ func (c candidate) fewerSettings() (all []reduction) {
 		parts := c.flags.parts(flag)
 		for i, part := range parts {
 			name := "--" + flag
-			if slices.Contains(pairFlags, flag) {
+			if runflag.Has(flag, runflag.Pairs) {
 				pair, _, _ := strings.Cut(part, "=") // its value may be secret
 				name += " " + pair
 			}

@@ -9,28 +9,12 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml"
+
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 )
 
 // Flags are flags of 'sunder run', without their dashes.
 type Flags map[string]string
-
-// LoadFlags choose the seed, the load and the faults. None names a program, a file, a host or a setting of the server.
-var LoadFlags = []string{
-	"canaries", "clients", "hold", "keys", "latency", "load", "mix", "nemesis", "nodes", "op-timeout", "ops-per-key",
-	"rate", "rest", "roam", "seed", "sites", "sites-apart", "time-limit", "vary", "workload",
-}
-
-// ServerFlags say which server is tested.
-var ServerFlags = []string{"bug", "image", "program", "source", "target"}
-
-// notStored are the flags that the one who runs a reproducer decides.
-var notStored = []string{"dry-run", "expect", "fail-fast", "fail-fast-on", "format", "out", "profile", "quiet"}
-
-// pathFlags may name files, and pairFlags have lists of name=value.
-var (
-	pathFlags = []string{"accept", "attach", "hosts", "ledger", "program", "schedule", "server-config", "source", "target"}
-	pairFlags = []string{"limits", "target-flag"}
-)
 
 // Args returns the flags as arguments.
 func (f Flags) Args() (args []string) {
@@ -86,10 +70,8 @@ func (f Flags) parts(name string) []string {
 	if value == "" {
 		return nil
 	}
-	if slices.Contains(pairFlags, name) && strings.Count(value, "=") > 1 { // as package pflag reads them
-		if pairs, err := csv.NewReader(strings.NewReader(value)).Read(); err == nil {
-			return pairs
-		}
+	if pairs, err := runflag.SplitPairs(value); err == nil && runflag.Has(name, runflag.Pairs) {
+		return pairs
 	}
 	return []string{value}
 }
@@ -97,7 +79,7 @@ func (f Flags) parts(name string) []string {
 // withParts is the inverse of [Flags.parts].
 func (f Flags) withParts(name string, parts []string) Flags {
 	joined := strings.Join(parts, ",")
-	if !slices.Contains(pairFlags, name) || strings.Count(joined, "=") <= 1 {
+	if !runflag.Has(name, runflag.Pairs) || strings.Count(joined, "=") <= 1 {
 		return f.with(name, joined)
 	}
 	var line strings.Builder
@@ -128,7 +110,7 @@ func (f Flags) Optional() (all []string) {
 // locate replaces each relative path that leads nowhere by the nearest one in or above dir that does.
 func (f Flags) locate(dir string) Flags {
 	top, _ := filepath.Abs(dir) // without a working directory, no path is found
-	for _, name := range pathFlags {
+	for _, name := range runflag.With(runflag.Path) {
 		isBuiltIn := name == "target" && !strings.ContainsAny(f[name], "./")
 		if f[name] == "" || isBuiltIn {
 			continue

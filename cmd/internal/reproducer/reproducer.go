@@ -19,6 +19,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -49,7 +50,7 @@ type Reproducer struct {
 	// Flags are other flags of "sunder run", without their dashes. No setting is randomized. A value that may be secret
 	// is written as "${SUNDER_SECRET_NAME}", and read from that environment variable.
 	Flags Flags `yaml:"flags,omitempty"`
-	// Schedule has the steps, in place of a nemesis.
+	// Schedule has the steps, in place of a nemesis. It must not be empty.
 	Schedule *Schedule `yaml:"schedule,omitempty"`
 	// Needs lists what the steps and the settings need of a fleet and a build. With "race-detector", other versions
 	// are built with it too.
@@ -133,16 +134,21 @@ func ReadStored(path string) (r Reproducer, _ error) {
 		return r, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {
-		if r.fields()[name] != nil || slices.Contains(notStored, name) {
+		if r.fields()[name] != nil || runflag.Has(name, runflag.NotStored) {
 			return r, doc.Wrap("flags."+name, errors.New("a reproducer cannot have this among its flags"))
+		}
+		if _, err := runflag.SplitPairs(r.Flags[name]); err != nil && runflag.Has(name, runflag.Pairs) {
+			return r, doc.Wrap("flags."+name, err)
 		}
 	}
 
-	switch {
+	switch scheduleLine, _ := doc.Locate("schedule"); {
 	case r.Version > Version:
 		return r, doc.Wrap("version", fmt.Errorf("this sunder reads only version %d", Version))
 	case r.Finding == "":
 		return r, fmt.Errorf("%s is not a reproducer: it names no finding", path)
+	case r.Schedule == nil && scheduleLine > 0:
+		return r, doc.Wrap("schedule", errors.New("it has no steps; for a run without faults, write nemesis: none"))
 	case r.Schedule != nil && r.Nemesis != "":
 		return r, doc.Wrap("nemesis", errors.New("a schedule replaces the nemesis; remove one of them"))
 	case r.Rate.Hits < 0 || r.Rate.Hits > r.Rate.Tries:
@@ -246,7 +252,7 @@ func (r Reproducer) Families(among func(name string) bool) (all []string) {
 
 // With returns the reproducer with other settings.
 func (r Reproducer) With(settings Flags) Reproducer {
-	r.Flags = settings.without(notStored...)
+	r.Flags = settings.without(runflag.With(runflag.NotStored)...)
 	for name, value := range r.fields() {
 		*value = r.Flags[name]
 		delete(r.Flags, name)
@@ -254,9 +260,9 @@ func (r Reproducer) With(settings Flags) Reproducer {
 	return r
 }
 
-// On returns the reproducer for another server, which some of [ServerFlags] name.
+// On returns the reproducer for another server, which flags of the kind [runflag.Program] name.
 func (r Reproducer) On(server Flags) Reproducer {
-	settings := r.Settings().without(ServerFlags...)
+	settings := r.Settings().without(runflag.With(runflag.Program)...)
 	maps.Copy(settings, server)
 	return r.With(settings)
 }

@@ -68,6 +68,11 @@ func TestMistakesInAFile(t *testing.T) {
 		"finding: a/b\nrate: {hits: 6, tries: 5}":          "6 of 5 tries is not a rate",
 		"finding: a/b\nnemesis: kill\nschedule: {}":        "a schedule replaces the nemesis",
 		"finding: a/b\nflags: {pw: '${SUNDER_SECRET_NO}'}": "the environment variable SUNDER_SECRET_NO",
+
+		"finding: a/b\nschedule:\n#  faults: []\nseed: 1":     "schedule: it has no steps",
+		"finding: a/b\nschedule:\n  # faults: []\n":           "schedule: it has no steps",
+		"finding: a/b\nflags:\n target-flag: |\n  a=1\n  b=2": "flags.target-flag: separate the pairs by commas",
+		"finding: a/b\nflags:\n limits: |\n  a=1\n  b=2":      "flags.limits: separate the pairs by commas",
 	} {
 		_, err := Read(writeFile(t, filepath.Join(t.TempDir(), File), text))
 		require.ErrorContains(t, err, want, text)

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 )
 
 // A user's secrets can reach a reproducer only in the values of flags: it names files, and never copies them.
@@ -24,10 +26,10 @@ var (
 // FindSecrets notes the values that may be secret. random names the flags that sunder has chosen.
 func (r *Reproducer) FindSecrets(random []string) {
 	r.secrets = map[string]string{}
-	for flag := range r.Flags.without(slices.Concat(random, pathFlags, ServerFlags, LoadFlags)...) {
+	for flag := range r.Flags.without(append(runflag.With(runflag.Path|runflag.Program|runflag.Load), random...)...) {
 		for _, part := range r.Flags.parts(flag) {
 			name, value := flag, part
-			if slices.Contains(pairFlags, flag) {
+			if runflag.Has(flag, runflag.Pairs) {
 				name, value, _ = strings.Cut(part, "=")
 			}
 			if value != "" && maybeSecret.MatchString(name+"="+value) && !neverSecret.MatchString(value) {
@@ -82,7 +84,7 @@ func (r *Reproducer) replaceValues(replace func(value string) string) {
 	for flag := range maps.Clone(r.Flags) {
 		parts := r.Flags.parts(flag)
 		for i, part := range parts {
-			if name, value, _ := strings.Cut(part, "="); slices.Contains(pairFlags, flag) {
+			if name, value, _ := strings.Cut(part, "="); runflag.Has(flag, runflag.Pairs) {
 				parts[i] = name + "=" + replace(value)
 			} else {
 				parts[i] = replace(part)

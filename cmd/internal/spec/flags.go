@@ -7,6 +7,7 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 )
 
 // defaultApart is a typical latency between neighbouring regions.
@@ -59,12 +60,23 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 		"replay the faults of a schedule `file` or a run directory, instead of --nemesis")
 	flags.StringSliceVar(&s.Bugs, "bug", nil, "plant bugs in the target; see 'sunder list bugs'")
 	flags.StringToStringVar(&s.TargetFlags, "target-flag", nil, "flags for the servers, as name=value `pairs`")
+	flags.Lookup("target-flag").Value = pairsValue{flags.Lookup("target-flag").Value}
 	flags.BoolVar(&s.Restore, "restore", false,
 		"save a snapshot under load; at the end, rebuild the cluster from it and check its registers")
 	flags.StringVar((*string)(&s.Expect), "expect", "",
 		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
 			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
 	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+}
+
+// pairsValue is a map of package pflag that refuses the lines which that would drop.
+type pairsValue struct{ pflag.Value }
+
+func (v pairsValue) Set(text string) error {
+	if _, err := runflag.SplitPairs(text); err != nil {
+		return err
+	}
+	return v.Value.Set(text)
 }
 
 // DeclareLate declares the flags that are younger than the catalogue, after its options: a user's entry may have taken

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -46,32 +47,36 @@ func (p *Parts) add(flags *pflag.FlagSet, by Owner, f *flag.Flag) {
 	there := flags.Lookup(f.Name)
 	switch {
 	case there == nil:
-		theirs.Value = &sharedValue{theirs.Value}
+		theirs.Value = &sharedValue{values: []pflag.Value{theirs.Value}}
 		flags.AddFlag(theirs)
 	case p.Owners[f.Name] == nil:
 		panic(fmt.Sprintf("%s has an option --%s, which conflicts with a "+
 			"flag of the command", by, f.Name)) // a bug in the catalogue
 	default:
 		shared := there.Value.(*sharedValue)
-		*shared = append(*shared, theirs.Value)
+		shared.values = append(shared.values, theirs.Value)
 	}
 	p.Owners[f.Name] = append(p.Owners[f.Name], by)
 }
 
 // sharedValue sets the options of several entries from one flag.
-type sharedValue []pflag.Value
-
-func (s *sharedValue) String() string {
-	if len(*s) == 0 {
-		return ""
-	}
-	return (*s)[0].String()
+type sharedValue struct {
+	values []pflag.Value
+	// given has the texts since the last empty one. They stand for an option that shows no value, as a [flag.Func].
+	given []string
 }
 
-func (s *sharedValue) Type() string { return strings.ToLower((*s)[0].Type()) }
+func (s *sharedValue) String() string {
+	return cmp.Or(s.values[0].String(), strings.Join(s.given, ","))
+}
+func (s *sharedValue) Type() string { return strings.ToLower(s.values[0].Type()) }
 
 func (s *sharedValue) Set(text string) error {
-	for _, v := range *s {
+	s.given = append(s.given, text)
+	if text == "" {
+		s.given = nil
+	}
+	for _, v := range s.values {
 		if err := v.Set(text); err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	sunder "github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -52,10 +53,16 @@ type Mode interface {
 // closes the test's target.
 func (s *Spec) Plan() (_ *Plan, err error) {
 	s.noteGivenFlags()
+	for _, name := range runflag.With(runflag.NeedsValue) {
+		if s.Given[name] && strings.TrimSpace(s.option(name)) == "" {
+			return nil, fmt.Errorf("--%s is empty; give it a value, or leave it out", name)
+		}
+	}
 	system, err := s.resolveTarget()
 	if err != nil {
 		return nil, err
 	}
+	variant := s.variant(system) // before the profile sets any flag
 	randomized, err := s.chooseSettings(system)
 	if err != nil {
 		return nil, err
@@ -70,7 +77,7 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 			err = errors.Join(err, targetset.Close(system.Target))
 		}
 	}()
-	about := history.Test{ConsistencyModel: s.option("consistency-model")}
+	about := history.Test{ConsistencyModel: s.option("consistency-model"), Variant: variant}
 	mode, _ := s.Parts.FleetOptions[s.Fleet].(Mode)
 	if mode != nil {
 		if err := mode.Restrict(s, &system, &about); err != nil {

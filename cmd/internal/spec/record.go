@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 )
 
 // command is the command line that repeats this test in any version of sunder: it spells out the randomized settings.
@@ -20,10 +21,10 @@ func (s *Spec) command() string {
 
 // CommandLine appends the flags that are set and affect the test, except the skipped ones, and the seed.
 func (s *Spec) CommandLine(command string, skip ...string) string {
-	skip = append(skip, "seed", "quiet", "verbose", "out", "format", "detach", "lesson", "dry-run", PinFlag)
+	skip = append(skip, "seed")
 	words := []string{command}
 	s.flags.Visit(func(flag *pflag.Flag) {
-		if !slices.Contains(skip, flag.Name) {
+		if !slices.Contains(skip, flag.Name) && !runflag.Has(flag.Name, runflag.Output) {
 			word := "--" + flag.Name
 			switch {
 			case flag.Value.Type() != "bool":
@@ -45,6 +46,26 @@ func FlagValue(flag *pflag.Flag) string {
 		return strings.TrimSuffix(strings.TrimPrefix(v, "["), "]")
 	}
 	return v
+}
+
+// variant returns the given flags that change the system under test, unless they have their defaults. It leaves out
+// --target, which a history records by itself.
+func (s *Spec) variant(system Target) map[string]string {
+	variant := map[string]string{}
+	s.flags.Visit(func(flag *pflag.Flag) {
+		isServer := flag.Name != "target" && runflag.Has(flag.Name, runflag.Server)
+		isDefault := flag.Value.String() == flag.DefValue
+		for _, owner := range s.Parts.Owners[flag.Name] {
+			if owner == (Owner{"target", system.Name}) { // its option may have the name of any other entry's
+				isServer = !slices.Contains(system.Entry.Incidental, flag.Name)
+			}
+			isDefault = isDefault && s.Parts.Declared[owner].Lookup(flag.Name).DefValue == flag.DefValue
+		}
+		if isServer && !isDefault {
+			variant[flag.Name] = FlagValue(flag)
+		}
+	})
+	return variant
 }
 
 func optionsOf(flags *pflag.FlagSet) map[string]string {

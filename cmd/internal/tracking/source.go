@@ -79,7 +79,7 @@ type Example struct {
 	Signature string `json:"signature,omitempty"`
 	Sentence  string `json:"sentence,omitempty"`
 	Command   string `json:"command,omitempty"`
-	// Settings are its values of [reproducer.LoadFlags]. Profile has chosen the server's settings from its seed.
+	// Settings are its values of the flags of the load. Profile has chosen the server's settings from its seed.
 	Settings map[string]string `json:"settings,omitempty"`
 	Profile  string            `json:"profile,omitempty"`
 	// Had is what it had had when it showed the finding. A repeat needs the same. Earlier releases did not record it,
