@@ -106,8 +106,11 @@ func SplitPairs(text string) ([]string, error) {
 	}
 	lines := csv.NewReader(strings.NewReader(text))
 	pairs, err := lines.Read()
-	if _, next := lines.Read(); err == nil && !errors.Is(next, io.EOF) {
+	if _, next := lines.Read(); !errors.Is(next, io.EOF) {
 		return nil, errors.New("separate the pairs by commas, not by line ends; put a pair of several lines in quotes")
 	}
-	return pairs, err
+	if err != nil {
+		return []string{text}, nil //nolint:nilerr // a reproducer takes it as one pair, and pflag refuses it
+	}
+	return pairs, nil
 }

@@ -33,6 +33,8 @@ func TestSplitPairs(t *testing.T) {
 		{"commas", "a=1,b=2", []string{"a=1", "b=2"}},
 		{"line ends at the end", "a=1,b=2\n\n", []string{"a=1", "b=2"}},
 		{"a line end in quotes", "\"hcl=a = 1\nb = 2\",c=3", []string{"hcl=a = 1\nb = 2", "c=3"}},
+		{"a line that is no CSV", `hcl=a = "b"`, []string{`hcl=a = "b"`}},
+		{"a first line that is no CSV", "a=\"1\"\nb=2", nil},
 		{"two lines", "a=1\nb=2\n", nil},
 		{"two lines of Windows", "a=1\r\nb=2", nil},
 		{"lines of different lengths", "a=1,b=2\n\nc=3", nil},
