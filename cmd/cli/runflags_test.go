@@ -85,7 +85,7 @@ func TestNoFlagDropsALineOfPairs(t *testing.T) {
 		{"--target-flag", "pre-vote=false\ncheck-quorum=false"},
 		{"--mix", "read=50\nwrite=50"},
 		{"--threshold", "failover.max<3s\nfailover.median<1s"},
-		{"--target", "etcd", "--limits", "chanBufLen=1\nrecvBufSize=1"},
+		{"--target", "etcd", "--limits", "chanBufLen=16\nrecvBufSize=16"},
 	} {
 		a := app{Catalogue: Default()}
 		require.Error(t, a.try(args), args)
