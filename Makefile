@@ -84,9 +84,10 @@ examples: ## the tests of the example modules
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
 	RAPID_SEED=0 $(GO) test -count=1 -race -tags integration -p 1 -parallel 2 -timeout 60m ./...
 
-sim: ## the simulations of Raft and of suites and searches, over many more seeds than in test
+sim: ## the simulations of Raft, of suites and searches, and of nights, over many more seeds than in test
 	$(GO) test ./targets/raft/sim -sim.seeds 20000 -timeout 60m
 	$(GO) test ./cmd/internal/search -run TestSimulation -sim.seeds 10000 -timeout 60m
+	$(GO) test ./cmd/internal/memory -run TestSimulation -sim.seeds 1000 -timeout 60m
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
 	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m

@@ -77,8 +77,10 @@ func (m *oneOrMore) UnmarshalYAML(decode func(any) error) error {
 }
 
 var (
-	commit     = regexp.MustCompile(`^[0-9a-fA-F]{6,64}$`)
-	truthValue = regexp.MustCompile(`(?i)^(true|false|yes|no|y|n|on|off)$`)
+	commit = regexp.MustCompile(`^[0-9a-fA-F]{6,64}$`)
+	denial = regexp.MustCompile(`(?i)^(false|no|n|off)$`)
+	// saysNothing matches the placeholders of a night's page, and "true".
+	saysNothing = regexp.MustCompile(`^(NAME OR URL|REASON|(?i:true|yes|y|on))$`)
 )
 
 // checkValues refuses a field that would pass for absent, or whose "false" would count as a text. Unlike
@@ -95,7 +97,7 @@ func checkValues(doc *yamlfile.Document) error {
 			case text == "":
 				return doc.Wrap(path, errors.New("the value is missing; give one, in quotes if it begins with #, "+
 					"or remove the field"))
-			case truthValue.MatchString(text) && field != "target" && field != "id": // those are names
+			case denial.MatchString(text) && field != "target" && field != "id": // those are names
 				return doc.Wrap(path, fmt.Errorf("%q is a truth value; give a text, or remove the field", text))
 			}
 		}
@@ -185,7 +187,7 @@ type Accept struct {
 	tickets []tracking.Ticket
 	// findings has those that a run tolerates.
 	findings []history.KnownBug
-	// warnings name the placeholders of a night's page that were pasted unchanged. Released files may have them.
+	// warnings name the texts that say nothing. Released files may have them.
 	warnings []string
 }
 
@@ -228,8 +230,8 @@ func (a *Accept) Set(path string) error {
 		if err != nil {
 			return fmt.Errorf("%s:%d: %w", path, line, err)
 		}
-		if e.Ticket == "NAME OR URL" || e.Obsolete == "REASON" {
-			a.warnings = append(a.warnings, fmt.Sprintf("line %d: replace the placeholder with your own text", line))
+		if slices.ContainsFunc([]string{e.Ticket, e.Reason, e.Obsolete}, saysNothing.MatchString) {
+			a.warnings = append(a.warnings, fmt.Sprintf("line %d: replace the placeholder or truth value with your own text", line))
 		}
 		a.tickets = append(a.tickets, t)
 	}

@@ -62,8 +62,8 @@ func TestRefusedValues(t *testing.T) {
 			"ticket:", `ticket: ""`, `ticket: " "`, "ticket: ~", "ticket: null", "target:", "signatures: []", "when:",
 		},
 		"truth value": {
-			"obsolete: false", "obsolete: False", "obsolete: 'false'", "obsolete: OFF", "obsolete: n", "obsolete: yes",
-			"ticket: true", "ticket: Y", "reason: no", "reason: !!bool no", "fixed: true", "fixed: [no]", "library: on",
+			"obsolete: false", "obsolete: False", "obsolete: 'false'", "obsolete: OFF", "obsolete: n",
+			"ticket: false", "reason: no", "reason: !!bool no", "fixed: [no]", "library: off",
 		},
 	} {
 		for _, line := range lines {
@@ -108,6 +108,8 @@ func TestPlaceholders(t *testing.T) {
 	for field, warned := range map[string]bool{
 		`ticket: "NAME OR URL"`: true,
 		`obsolete: "REASON"`:    true,
+		`obsolete: true`:        true,
+		`ticket: Y`:             true,
 		`ticket: OPS-12`:        false,
 	} {
 		a, err := readAccept(t, "findings:\n  - {signature: linear/stale-read, "+field+"}")

@@ -3,6 +3,7 @@ package memory
 import (
 	"errors"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -84,21 +85,50 @@ func TestAFindingThatLeavesItsRowKeepsASource(t *testing.T) {
 	n.night(valid)
 	n.night(bugA)
 	n.tickets = accepting("log/a")
-	n.night(valid)
-	require.NotContains(t, n.page(), "no job has tested")
+	for _, row := range n.night(valid).Rows {
+		require.Equal(t, row.Findings[0].Signature, row.Sources[0].Example.Signature)
+	}
 }
 
-func TestATicketReplacesAFix(t *testing.T) {
+func TestNoTicketOfItsTimeHidesAReturn(t *testing.T) {
+	for name, closing := range map[string]func(*nightly){
+		"closed by its repeats": func(n *nightly) { n.repeat = &valid },
+		"declared fixed":        func(n *nightly) { n.tickets = append(n.tickets, fixed("4f2a9c1", "log/a")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNightly(t)
+			n.tickets = []tracking.Ticket{ticket("log/a")}
+			n.repeat = &bugA
+			n.night(bugA)
+			n.repeat = nil
+			closing(n)
+			require.False(t, n.night(valid).Rows[0].State.Open())
+			require.Equal(t, n.repeat != nil, strings.Contains(n.top(), "remove its ticket"))
+
+			n.repeat = nil
+			n.tickets = n.tickets[:1]
+			require.Equal(t, "failed; returned log/a 1/1", morning(n.night(bugA)))
+			result := n.night(bugA)
+			require.Equal(t, "failed; ongoing log/a 2/2", morning(result))
+
+			line, _, _ := strings.Cut(result.Findings[0].Entries, "NAME OR URL")
+			n.tickets = append(n.tickets, parse(t, line+n.tickets[0].About+`"}`)...)
+			require.Equal(t, "passed; accepted log/a 3/3", morning(n.night(bugA)), "the page's line can name the same ticket")
+		})
+	}
+}
+
+func TestANewTicketOutweighsARefutedFix(t *testing.T) {
 	n := newNightly(t)
-	n.night(bugA)
 	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a")}
-	n.night(valid)
-	n.tickets = []tracking.Ticket{ticket("log/a")}
-	require.Equal(t, []string{"accepted log/a"}, rows(n.night(valid)))
+	require.Equal(t, "failed; returned log/a 1/1", morning(n.night(bugA)))
+	n.tickets = append(n.tickets, ticket("log/a"))
+	require.Equal(t, "passed; accepted log/a 2/2", morning(n.night(bugA)))
 }
 
-func TestATargetThatAnotherJobTestsIsNotObsolete(t *testing.T) {
+func TestATargetThatAnotherJobTestsStaysOpen(t *testing.T) {
 	n := newNightly(t)
+	n.repeat = &bugA
 	n.series = "renamed-away"
 	n.night(bugA)
 	m := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
@@ -110,7 +140,7 @@ func TestATargetThatAnotherJobTestsIsNotObsolete(t *testing.T) {
 		n.series, n.repeat, n.planErr = "etcd", &valid, repeats.ErrNoTarget
 		n.night(at("etcd"))
 	}
-	require.NotContains(t, n.page(), "no job has tested raft")
+	require.Contains(t, n.top(), "findings: 1 ongoing")
 }
 
 func TestOtherJobsDoNotShortenTheRepeatsOfAFix(t *testing.T) {

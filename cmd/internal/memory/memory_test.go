@@ -50,6 +50,9 @@ type nightly struct {
 	classes []string
 	// repeatOf, if set, replaces repeat, by the class of a source.
 	repeatOf map[string]recordtest.Run
+	// anyRepeat, if set, replaces both, by the signature of the example. shard makes the night one of two shards.
+	anyRepeat func(signature string) recordtest.Run
+	shard     int
 }
 
 func newNightly(t *testing.T) *nightly {
@@ -64,14 +67,17 @@ func (n *nightly) night(runs ...recordtest.Run) record.Result {
 func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	n.tries = nil
 	sys := &recordtest.System{}
-	var repeated string
+	var repeated tracking.Source
 	sys.Next = func(args []string) recordtest.Run {
 		if args != nil {
 			n.tries = append(n.tries, args)
 			if len(n.tries) <= len(n.firstRepeats) {
 				return n.firstRepeats[len(n.tries)-1]
 			}
-			if run, ok := n.repeatOf[repeated]; ok {
+			if n.anyRepeat != nil {
+				return n.anyRepeat(repeated.Example.Signature)
+			}
+			if run, ok := n.repeatOf[repeated.Class]; ok {
 				return run
 			}
 			return *n.repeat
@@ -84,6 +90,10 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 		}
 	}
 	plan := record.Plan{Kind: record.Suite, Name: "night", Series: n.series, Started: time.Now(), Tested: record.Identity{"target": "v1"}}
+	if n.shard > 0 {
+		plan.Shard = n.shard
+		plan.Shards = 2
+	}
 	for i := range runs {
 		plan.Cases = append(plan.Cases, reports.Outcome{Name: fmt.Sprint("seed ", i), Class: n.class, Expect: "valid"})
 		if n.classes != nil {
@@ -107,7 +117,7 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 			}
 			require.NotEqual(n, reports.Passed, d.Result().Worst(), "a repeat may still fail")
 			run, err := recordtest.Plan(target, s, dir)
-			repeated = s.Class
+			repeated = s
 			run.Case = len(runs) - 1
 			if i := slices.Index(n.classes, s.Class); i >= 0 {
 				run.Case = i
@@ -150,22 +160,58 @@ func TestTheLifeOfAFinding(t *testing.T) {
 	require.Equal(t, "passed; ongoing log/a 1/4", morning(n.night(valid, valid)))
 	require.NotContains(t, n.page(), `<header class="valid"`)
 
+	n.repeat = &bugA
+	require.Equal(t, "failed; ongoing log/a 4/8", morning(n.night(valid)), "a repeat can fail the night")
 	for _, inconclusive := range []recordtest.Run{slow, {CannotStart: true}} {
 		n.repeat = &inconclusive
 		result := n.night(valid)
 		require.Zero(t, result.Findings[0].CleanRepeats)
-		require.Contains(t, n.page(), "0 of 38 clean repeats; blocked, because")
+		require.Contains(t, n.page(), "0 of 5 clean repeats; blocked, because")
 	}
 
-	n.repeat = &valid // the one hit lies among the first 2 of 40 runs with a probability of 5 %
-	require.Equal(t, "passed; no longer reproduced log/a 1/45", morning(n.night(valid)))
-	require.Contains(t, n.page(), "Closed after 38 clean repeats")
+	n.repeat = &valid
+	require.Equal(t, "passed; no longer reproduced log/a 4/16", morning(n.night(valid)))
+	require.Contains(t, n.page(), "Closed after 5 clean repeats; its reproducer showed it in 3 of 3 tries")
 	require.Contains(t, n.page(), `<header class="valid"`)
 	require.Equal(t, "passed", morning(n.night(valid)))
 
 	require.Equal(t, "failed; returned log/a 1/11", morning(n.night(bugA)), "clean repeats do not close it at once")
-	n.repeat = &bugA
-	require.Equal(t, "failed; ongoing log/a 4/15", morning(n.night(valid)), "a repeat can fail the night")
+}
+
+// The run that discovers a bug says nothing about its rate, so no number of clean repeats rules the bug out.
+func TestAFindingWithoutARateIsNeverCalledFixed(t *testing.T) {
+	n := newNightly(t)
+	n.night(bugA, bugA, bugA, bugA)
+	n.repeat = &valid
+	for night := 1; night < tracking.QuietNights; night++ {
+		f := n.night(valid).Findings[0]
+		require.Equal(t, reports.StateOngoing, f.State)
+		require.Equal(t, fmt.Sprintf("not seen in %d runs", 11*night), f.Progress())
+		require.NotContains(t, n.page(), green)
+	}
+
+	n.tickets = accepting("log/a")
+	require.Equal(t, []string{"not seen log/a"}, rows(n.night(valid)))
+	require.Contains(t, n.page(), green)
+	require.NotContains(t, n.top(), "log/a")
+	require.Contains(t, n.page(), "Not seen in 67 runs")
+	_, row, _ := strings.Cut(n.page(), `<div class="finding">`)
+	require.NotRegexp(t, "fixed|[Cc]losed|reproduced|clean", row)
+
+	result := n.night(bugA)
+	require.Equal(t, reports.Passed, result.Worst(), "nothing had said that the bug of the ticket is gone")
+	require.True(t, result.Findings[0].Changed)
+	require.Contains(t, n.top(), "log/a")
+}
+
+func TestANightWaitsForALockedMemory(t *testing.T) {
+	n := newNightly(t)
+	n.night(valid)
+	other := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
+	n.Waiting = func() { require.NoError(t, other.Close()) }
+
+	require.Equal(t, "failed; new log/a 1/1", morning(n.night(bugA)))
+	require.Contains(t, n.top(), "log/a")
 }
 
 // requireReproducer requires that the memory has a finding's reproducer and report, and that its page names them.
@@ -213,9 +259,8 @@ func TestAnotherAnomalyOfTheSameCheckerIsNoCleanRepeat(t *testing.T) {
 	n.shrinker.Budget = 0
 	result := n.night(valid)
 	require.Equal(t, reports.Failed, result.Worst())
-	require.Equal(t, "log/a", result.Findings[0].Signature)
 	require.Zero(t, result.Findings[0].CleanRepeats)
-	require.Equal(t, "log/a", result.Findings[1].With, "the reproducer's rate counts it as a hit")
+	require.Equal(t, []string{"new log/b log/a"}, rows(result), "the reproducer's rate counts it as a hit")
 }
 
 func TestAnotherAnomalyOfTheSameCheckerUndoesCleanRepeats(t *testing.T) {
@@ -297,7 +342,7 @@ func (n *nightly) merge(dirs ...string) record.Result {
 	d, err := record.Open(n.Context(), sys, n.TempDir())
 	require.NoError(n, err)
 	defer d.Close()
-	d.Nights.Memory = m
+	d.Nights = record.Nights{Memory: m, Tickets: n.tickets}
 	return d.Merge(n.Context(), parts, nil, nil)
 }
 
@@ -313,6 +358,8 @@ func TestMergingAgainNeitherErasesNorRepeatsAHit(t *testing.T) {
 	require.Equal(t, "passed; new log/a 1/3", morning(n.merge(dirs[0], dirs[2])))
 	require.Equal(t, "failed; new log/a 1/3", morning(n.merge(dirs...)))
 
+	n.repeat = &bugA
+	n.night(valid)
 	n.repeat = &valid
 	require.Equal(t, reports.StateClosed, n.night(valid).Findings[0].State)
 	require.Equal(t, reports.StateClosed, n.merge(dirs[1]).Findings[0].State, "an old hit is no return")
@@ -374,7 +421,7 @@ func TestPassDespite(t *testing.T) {
 		n.tickets = accepting("log/a")
 		require.Equal(t, want, morning(n.night(run)))
 		require.Contains(t, n.page(), "ticket 7")
-		require.Equal(t, run.Reason == checking.StoppedAtFinding, strings.Contains(n.page(), "log stopped early"), want)
+		require.Equal(t, run.Reason == checking.StoppedAtFinding, strings.Contains(n.page(), "1 checker (log) stop early"), want)
 	}
 }
 
@@ -419,7 +466,9 @@ func TestAShardOnlyReads(t *testing.T) {
 func TestTheLimitSparesEvidenceAndForeignFiles(t *testing.T) {
 	n := newNightly(t)
 	n.Limit = 200 << 10
+	n.repeat = &bugA // a finding with a rate stays open until repeats rule it out
 	first := filepath.Join(n.path, nightOf(n.night(bugA).Suite, record.Tally{}).dir())
+	n.repeat = nil
 	foreign := []string{filepath.Join(first, "notes"), filepath.Join(n.path, nightsDir, "1-mine", "notes")}
 	for _, path := range foreign {
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
@@ -500,7 +549,8 @@ func BenchmarkAddANight(b *testing.B) {
 func TestARepeatNeedsTheFaultsOfItsExample(t *testing.T) {
 	n := newNightly(t)
 	bug := recordtest.Run{Signatures: []string{"log/a"}, Faults: []string{"kill", "power"}}
-	n.night(bug, bug, bug, bug, bug)
+	n.repeat = &bug
+	n.night(bug)
 
 	n.repeat = &recordtest.Run{Faults: []string{"kill"}}
 	result := n.night(valid)

@@ -60,7 +60,7 @@ func TestWhichSignaturesShareARow(t *testing.T) {
 		want   []string
 	}{
 		"anomalies of one run stay together": {
-			[][]recordtest.Run{{bugAB}, {shows("log/b")}}, []string{"ongoing log/a log/b"},
+			[][]recordtest.Run{{bugAB}, {shows("log/b")}}, []string{"ongoing log/b log/a"},
 		},
 		"so do those that a later run links": {
 			[][]recordtest.Run{{bugA, shows("log/b"), bugAB}}, []string{"new log/a log/b"},
@@ -69,10 +69,13 @@ func TestWhichSignaturesShareARow(t *testing.T) {
 			[][]recordtest.Run{{bugA}, {shows("log/b")}}, []string{"new log/b", "ongoing log/a"},
 		},
 		"another checker in the same runs": {
-			[][]recordtest.Run{{shows("log/a", "wire/x"), shows("wire/x")}}, []string{"new wire/x log/a"},
+			[][]recordtest.Run{{shows("log/a", "wire/x")}}, []string{"new log/a", "new wire/x"},
 		},
-		"until it shows alone": {
-			[][]recordtest.Run{{shows(crashA, crashB)}, {shows(crashB)}}, []string{"ongoing " + crashB, "ongoing " + crashA},
+		"crashes in different places": {
+			[][]recordtest.Run{{shows(crashA, crashB)}}, []string{"new " + crashA, "new " + crashB},
+		},
+		"a further anomaly makes its row new": {
+			[][]recordtest.Run{{bugA}, {bugA}, {bugAB}}, []string{"new log/b log/a"},
 		},
 		"an old row does not hide a new crash": {
 			[][]recordtest.Run{{shows(crashA)}, {shows(crashA, crashB)}}, []string{"new " + crashB, "ongoing " + crashA},
@@ -99,19 +102,34 @@ func TestARowIsRepeatedAndClosedAsAWhole(t *testing.T) {
 
 	n.repeat = &valid
 	result := n.night(valid)
-	require.Equal(t, []string{"no longer reproduced log/a log/b log/c"}, rows(result))
+	require.Equal(t, []string{"no longer reproduced log/a log/c log/b"}, rows(result))
 	require.Len(t, n.tries, 5)
 	require.Contains(t, n.page(), green)
-	require.Equal(t, []string{"returned log/a log/b log/c"}, rows(n.night(shows("log/c"))))
+	require.Equal(t, []string{"returned log/c"}, rows(n.night(shows("log/c"))), "the others have not returned")
+	require.Contains(t, n.top(), "findings: 1 returned, 1 no longer reproduced")
 }
 
-func TestARepeatAddsNoFailureToThatOfItsRow(t *testing.T) {
+func TestEachFindingOfARowHasItsOwnCount(t *testing.T) {
 	n := newNightly(t)
-	n.repeat = new(shows("log/a", "log/b", "log/c"))
+	first := n.night(bugAB).Findings[0].Last
+	result := n.night(shows("log/b"), shows("log/b"))
+
+	require.Equal(t, "failed; ongoing log/b 3/3; ongoing log/a 1/3", morning(result))
+	require.WithinDuration(t, first.At, result.Findings[1].Last.At, 0)
+	require.Contains(t, n.top(), "log/b&lt;/b&gt; happened")
+	require.Regexp(t, "Seen together with .*log/a.*, which 1 run showed, last on ", n.top())
+}
+
+func TestARepeatAddsNoFailureToThatOfItsSignature(t *testing.T) {
+	n := newNightly(t)
+	n.repeat = &bugA
 	require.Equal(t, 2, n.night(bugA, bugA).Count(reports.Failed))
-	result := n.night(valid)
-	require.Equal(t, 1, result.Count(reports.Failed))
-	require.Equal(t, "log/a log/b log/c", result.Outcomes[1].Signatures)
+
+	n = newNightly(t)
+	n.repeat = &bugAB
+	result := n.night(bugA)
+	require.Equal(t, 2, result.Count(reports.Failed))
+	require.Equal(t, "log/b", result.Outcomes[1].Signatures)
 }
 
 func TestARowClosesOnlyWhenEachSourceIsClean(t *testing.T) {
@@ -126,7 +144,7 @@ func TestARowClosesOnlyWhenEachSourceIsClean(t *testing.T) {
 	n.repeatOf = map[string]recordtest.Run{"old": on("v1.0.0", bugA), "new": on("v2.0.0", bugA)}
 	sources := n.night(on("v1.0.0", bugA), on("v2.0.0", bugA)).Rows[0].Sources
 	require.Equal(t, sources[0].Example.ID, sources[1].Example.ID, "one reproducer serves both")
-	require.Equal(t, 6, sources[1].RepeatHits, "and it was checked on the second")
+	require.Equal(t, 3, sources[1].RepeatHits, "but its rate is measured again on the second")
 
 	n.repeatOf["new"] = on("v2.0.1", valid)
 	f := n.night(on("v1.0.0", valid), on("v2.0.1", valid)).Findings[0]
@@ -150,12 +168,13 @@ func TestAReproducerThatMissesALiveBugIsReplaced(t *testing.T) {
 	s := n.night(shows("log/b")).Rows[0].Sources[0]
 	require.NotEqual(t, first.ID, s.Example.ID)
 	require.Equal(t, "log/b", s.Example.Signature)
-	require.Greater(t, s.Needed(), 5)
+	require.Zero(t, s.Needed(), "no try has shown it")
 }
 
 func TestProgressEstimatesTheNights(t *testing.T) {
 	n := newNightly(t)
-	n.night(bugA, bugA, bugA)
+	n.repeat = &bugA
+	n.night(bugA)
 	n.repeat = &slow
 	n.firstRepeats = []recordtest.Run{valid, valid}
 	require.Equal(t, 2, n.night(valid).Findings[0].NightsLeft, "three more, at two a night")
@@ -171,7 +190,7 @@ func TestAFixedFindingLeavesAndReturns(t *testing.T) {
 	require.NotContains(t, n.top(), "log/a")
 	require.NotEmpty(t, n.tries)
 
-	n.repeat = &bugA
+	n.repeat = &bugAB
 	result := n.night(valid)
 	require.Equal(t, reports.Failed, result.Worst(), "its old ticket does not hide it")
 	require.Equal(t, []string{"returned log/a log/b"}, rows(result))
@@ -181,24 +200,24 @@ func TestAFixedFindingLeavesAndReturns(t *testing.T) {
 	require.Equal(t, []string{"ongoing log/a log/b"}, rows(n.night(valid)), "the same claim does not settle it again")
 	n.tickets = append(n.tickets, fixed("77e01b2", "log/a", "log/b"))
 	require.Equal(t, []string{"fixed log/a log/b"}, rows(n.night(valid)))
-	require.Equal(t, []string{"returned log/a log/b"}, rows(n.night(bugA)))
+	require.Equal(t, []string{"returned log/a log/b"}, rows(n.night(bugAB)))
 	require.Equal(t, []string{"ongoing log/a log/b"}, rows(n.night(valid)), "nor does the first")
 }
 
 func TestAFixedFindingIsRepeatedForAWhile(t *testing.T) {
 	n := newNightly(t)
-	n.night(bugAB)
+	n.night(bugA)
 	n.repeat = &valid
-	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/b")}
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/a")}
 	for range 7 {
-		require.Equal(t, []string{"fixed log/a log/b"}, rows(n.night(valid)), "one signature settles the row")
+		require.Equal(t, []string{"fixed log/a"}, rows(n.night(valid)))
 		require.NotEmpty(t, n.tries)
 		n.tickets = nil
 	}
 	require.Empty(t, n.night(valid).Findings)
 	require.Empty(t, n.tries)
 	n.repeat = nil
-	require.Equal(t, "failed; returned log/a 1/1; returned log/b 0/1", morning(n.night(bugA)))
+	require.Equal(t, "failed; returned log/a 1/1", morning(n.night(bugA)))
 }
 
 func TestASettledFindingReturnsWithoutItsMemory(t *testing.T) {
@@ -226,12 +245,12 @@ func TestAFixInAVersion(t *testing.T) {
 	require.NotContains(t, n.page(), green)
 }
 
-func TestATicketCoversItsRowAndNoMore(t *testing.T) {
+func TestATicketCoversOnlyWhatItLists(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, run recordtest.Run
 		want        []string
 	}{
-		"a further anomaly in its run": {bugA, bugAB, []string{"accepted log/a log/b"}},
+		"a further anomaly in its run": {bugA, bugAB, []string{"new log/b", "accepted log/a"}},
 		"that anomaly alone":           {bugAB, shows("log/b"), []string{"ongoing log/b", "accepted log/a"}},
 		"a finding of another row":     {shows("log/b"), bugAB, []string{"ongoing log/b", "accepted log/a"}},
 		"another checker":              {bugA, shows("log/a", "wire/x"), []string{"new wire/x", "accepted log/a"}},
@@ -244,7 +263,9 @@ func TestATicketCoversItsRowAndNoMore(t *testing.T) {
 			n.tickets = []tracking.Ticket{ticket("log/a")}
 			result := n.night(c.run)
 			require.Equal(t, c.want, rows(result))
-			require.Equal(t, len(c.want) == 1, result.Worst() == reports.Passed)
+			require.Equal(t, reports.Failed, result.Worst())
+			const longer = `{target: raft, signatures: [log/a, log/b], ticket: "https://example.org/7"}`
+			require.Equal(t, result.Findings[0].Signature == "log/b", strings.Contains(index.Markdown(result.Suite), longer))
 			require.Contains(t, n.page(), `<a href="https://example.org/7"`)
 		})
 	}
@@ -264,6 +285,15 @@ func TestATicketWithoutATargetIsNamed(t *testing.T) {
 	n.tickets = accepting("log/a")
 	result := n.night(bugA, recordtest.Run{Signatures: bugA.Signatures, Server: "etcd"})
 	require.Contains(t, result.Warnings[1], "names no target, so it covers etcd and raft")
+}
+
+func TestATicketForAnUnknownTargetIsNamed(t *testing.T) {
+	n := newNightly(t)
+	n.night(at("etcd", "log/a"))
+	n.tickets = []tracking.Ticket{ticket("log/a"), ticket("log/a"), fixed("4f2a9c1", "log/b")}
+	n.tickets[1].Target = "etcd"
+	n.tickets[2].Target = "Raft"
+	require.Equal(t, []string{`the entry for log/b has no effect: its target is "Raft", but this job tests raft`}, n.night(valid).Warnings)
 }
 
 func TestAnotherFindingBlocksRepeatsWithoutLoweringTheRate(t *testing.T) {
@@ -325,7 +355,7 @@ func TestAFindingOfAnotherDeploymentDoesNotStayNew(t *testing.T) {
 	require.Contains(t, n.top(), `<header class="unknown"`)
 }
 
-func TestAFindingOfATargetThatIsGoneBecomesObsolete(t *testing.T) {
+func TestAFindingOfATargetThatIsGoneLeavesTheList(t *testing.T) {
 	n := newNightly(t)
 	n.night(bugA)
 	n.repeat = &valid
@@ -335,7 +365,7 @@ func TestAFindingOfATargetThatIsGoneBecomesObsolete(t *testing.T) {
 		require.Equal(t, "passed; ongoing log/a 1/1", morning(n.night(renamed)))
 		require.Contains(t, n.top(), "blocked, because night no longer tests raft")
 	}
-	require.Equal(t, "passed; obsolete log/a 1/1", morning(n.night(renamed)))
+	require.Equal(t, "passed; not seen log/a 1/1", morning(n.night(renamed)))
 	require.Contains(t, n.page(), green)
 }
 
@@ -344,7 +374,7 @@ func TestAnExampleThatCannotBeRunIsReplaced(t *testing.T) {
 	n.repeat = &bugA
 	first := n.night(bugA).Rows[0].Sources[0].Example.ID
 	n.planErr = errors.New("its reproducer is lost")
-	for range 8 {
+	for range tracking.QuietNights - 1 {
 		require.Equal(t, reports.StateOngoing, n.night(valid).Findings[0].State)
 	}
 	require.NotEqual(t, first, n.night(bugA).Rows[0].Sources[0].Example.ID)

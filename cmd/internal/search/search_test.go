@@ -127,7 +127,7 @@ func TestResult(t *testing.T) {
 			"runs unknown", "error run 1 error", "error run 2 error", "error run 3 error",
 		}, 0},
 		"findings": {[]string{"log/a log/b", "valid", "log/a", "log/c"}, []string{
-			"runs passed", "log/a log/b failed", "log/c failed",
+			"runs passed", "log/a failed", "log/b failed", "log/c failed",
 		}, 4},
 		"one in twenty undecided":      {append(repeat("valid", 19), "undecided"), []string{"runs passed", "unknown run 1 unknown"}, 1},
 		"a run dies after a violation": {[]string{"log/a dies"}, []string{"runs passed", "log/a failed"}, 2},
@@ -151,7 +151,7 @@ func TestANewFindingIsShrunkOnce(t *testing.T) {
 	result := finish(t, first)
 	require.Equal(t, "5", reproducerIn(t, out, result.Outcomes[1].Command).Flags["nodes"], "with three it is valid")
 	require.Equal(t, "In 2 runs: <b>log/a</b> happened. Its reproducer showed it in 5 of 5 tries.", result.Outcomes[1].Why)
-	require.Equal(t, "log/a log/b", result.Outcomes[1].Signatures)
+	require.Equal(t, "log/b", result.Findings[0].Others)
 	require.Len(t, calls(first), 2+2+2+5, "two runs, two tries of the seed, two with fewer nodes, and five fresh ones")
 	require.NotContains(t, calls(first)[1], "--profile=fixed", "the first runs come before any try")
 	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
@@ -171,12 +171,12 @@ func TestANewFindingIsShrunkOnce(t *testing.T) {
 
 func TestAFindingHasItsOwnDescription(t *testing.T) {
 	result := finish(t, scripted(t.TempDir(), "log/old", "log/old wire/c", "wire/c"))
-	require.Equal(t, "In 2 runs: <b>wire/c</b> happened.", result.Outcomes[2].Why)
+	require.Regexp(t, "^In 2 runs: <b>wire/c</b> happened.", result.Outcomes[len(result.Outcomes)-1].Why)
 }
 
 func TestAFixedBugIsNotShrunk(t *testing.T) {
 	s := scripted(t.TempDir(), "log/a log/old")
-	require.Equal(t, []string{"runs passed", "log/a log/old failed"}, statuses(finish(t, s)))
+	require.Equal(t, []string{"runs passed", "log/a failed", "log/old failed"}, statuses(finish(t, s)))
 	require.Len(t, calls(s), 1)
 }
 
@@ -432,8 +432,9 @@ func TestASearchThatCannotBeginLeavesNothingGreen(t *testing.T) {
 
 func TestATryMayShowAnotherAnomalyOfTheBug(t *testing.T) {
 	result := finish(t, scripted(t.TempDir(), "log/z"))
-	require.Equal(t, []string{"runs passed", "log/z log/a failed"}, statuses(result))
-	require.Contains(t, result.Outcomes[1].Why, "Its reproducer showed it in 5 of 5 tries")
+	require.Equal(t, []string{"runs passed", "log/a failed", "log/z failed"}, statuses(result))
+	require.Equal(t, "log/a", result.Findings[0].Others)
+	require.Contains(t, result.Outcomes[2].Why, "Its reproducer showed it in 5 of 5 tries")
 }
 
 func TestATryMayFindSomethingElse(t *testing.T) {
