@@ -130,7 +130,10 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p.addPictures(r)
 	p.addReview(r)
 	p.addTables()
-	return page.Execute(w, *p)
+	return page.Execute(w, struct {
+		Page
+		Checks []check
+	}{*p, p.checks()})
 }
 
 func newPage(r reports.Run) *Page {
@@ -161,6 +164,9 @@ func (p *Page) addHeadline(r reports.Run) {
 	p.Sentence = s.Why
 	if r.Trouble != "" { // the page shows the error separately
 		p.Sentence = r.Sentence()
+		if s.Story != nil {
+			p.Sentence = s.Story.Headline
+		}
 	}
 	if s.Story != nil {
 		for _, f := range s.Story.Facts {
