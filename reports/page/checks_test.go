@@ -85,3 +85,17 @@ func TestTheLineOfAnyCheckerFollowsTheStory(t *testing.T) {
 		})
 	}
 }
+
+func TestAPlantedBugIsFoundOrMissed(t *testing.T) {
+	for read, want := range map[string]string{
+		"1": "planted found the planted bug stale was found",
+		"2": "planted missed the planted bug stale was not found",
+	} {
+		b := reportstest.NewBuilder(t)
+		b.Note(history.Controller, history.FTest, "", history.Test{Version: 1, Bug: "stale", Checkers: []string{"linear"}})
+		b.Op(0, "write", "n1", "k", "1", "1", history.OK)
+		b.Op(0, "write", "n1", "k", "2", "2", history.OK)
+		b.Op(1, "read", "n2", "k", "", read, history.OK)
+		require.Contains(t, checkerLines(render(t, &b.History, "")), want)
+	}
+}
