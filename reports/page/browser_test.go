@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
@@ -85,6 +86,25 @@ func TestAStoryOpensOnItsViolationOnAPhone(t *testing.T) {
 	for _, selector := range []string{"text.name", "rect.number.culprit"} {
 		require.True(t, reportstest.Eval[bool](t, p,
 			`(r => r.left >= 0 && r.right <= 400)(document.querySelector('#story `+selector+`').getBoundingClientRect())`), selector)
+	}
+}
+
+// The hint is visible exactly when the picture is cut off, and does not need the page's script.
+func TestAPictureThatIsCutOffSaysSo(t *testing.T) {
+	url := pageOf(t, reportstest.AViolation(t, "k", "2", "n2"), "linear")
+	p := reportstest.Open(t, "about:blank")
+	_, err := chromedp.Call(p.Context, emulation.SetScriptExecutionDisabled,
+		emulation.SetScriptExecutionDisabledParams{Value: true})
+	require.NoError(t, err)
+	require.NoError(t, chromedp.Do(p.Context, chromedp.Navigate(url)))
+	require.Zero(t, reportstest.Eval[int](t, p, `document.querySelectorAll('button.copy').length`), "the script ran")
+
+	const cutOff = `(w => w.scrollWidth > w.clientWidth)(document.querySelector('#story .wide'))`
+	const hinted = `document.querySelector('#story').innerText.includes('Scroll it sideways')`
+	for width, want := range map[int64]bool{400: true, 940: true, 970: false, 1280: false} {
+		require.NoError(t, chromedp.Do(p.Context, chromedp.EmulateViewport(width, 800)))
+		require.Equal(t, want, reportstest.Eval[bool](t, p, cutOff), "cut off at %d px", width)
+		require.Equal(t, want, reportstest.Eval[bool](t, p, hinted), "hint at %d px", width)
 	}
 }
 
