@@ -10,18 +10,6 @@ type check struct {
 	Told *checking.Finding
 }
 
-// Status returns the word for the row. The result "planted" judges the run and not the system under test, so its
-// verdict would read as praise for the bug. The terminal uses the same words.
-func (c check) Status() string {
-	switch {
-	case c.Checker != "planted":
-		return c.Result.Status()
-	case c.Verdict == checking.Valid:
-		return "found"
-	}
-	return "missed"
-}
-
 // checks returns a row for each result.
 func (p *Page) checks() []check {
 	rows := make([]check, len(p.Results))

@@ -92,7 +92,8 @@ func TestAPlantedBugIsFoundOrMissed(t *testing.T) {
 		"2": "planted missed the planted bug stale was not found",
 	} {
 		b := reportstest.NewBuilder(t)
-		b.Note(history.Controller, history.FTest, "", history.Test{Version: 1, Bug: "stale", Checkers: []string{"linear"}})
+		test := history.Test{Version: 1, Bug: "stale", Checkers: []string{"linear"}}
+		b.Note(history.Controller, history.FTest, "", test)
 		b.Op(0, "write", "n1", "k", "1", "1", history.OK)
 		b.Op(0, "write", "n1", "k", "2", "2", history.OK)
 		b.Op(1, "read", "n2", "k", "", read, history.OK)
