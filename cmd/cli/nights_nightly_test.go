@@ -98,7 +98,7 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 	cmd := exec.CommandContext(t.Context(), script, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), fmt.Sprint("SEED=", seed),
-		"DOCKER_HOST=unix://"+filepath.Join(dir, "docker.sock"), "GITHUB_ACTIONS=")
+		"DOCKER_HOST=unix://"+filepath.Join(dir, "docker.sock"), "GITHUB_ACTIONS=", "CI=true")
 	cmd.Stdout = &said
 	cmd.Stderr = &said
 	require.NoError(t, cmd.Start())

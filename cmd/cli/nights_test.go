@@ -64,8 +64,8 @@ var tenNights = []playedNight{
 		code: child.Invalid, first: reports.StateOngoing, second: reports.StateOngoing, clean: 1,
 	},
 	{
-		about: "it is closed", cases: "ok phantom", repeats: "ok ok ok ok ok ok ok", tickets: "tickets.yaml",
-		code: child.Valid, first: reports.StateClosed, second: reports.StateAccepted, clean: 8, // for 4 hits in 8
+		about: "it is closed", cases: "ok phantom", repeats: "ok ok ok ok ok ok ok ok ok ok", tickets: "tickets.yaml",
+		code: child.Valid, first: reports.StateClosed, second: reports.StateAccepted, clean: 11, // for 3 hits in 7
 	},
 	{
 		about: "it returns", cases: "dirty phantom", repeats: "dirty dirty dirty", tickets: "tickets.yaml",
@@ -188,11 +188,14 @@ func TestNightlyScriptRemovesOnlyItsOldNights(t *testing.T) {
 		require.NoError(t, os.Mkdir(old(day), 0o755))
 	}
 
-	out, err := exec.CommandContext(t.Context(), nightlyScript, "s.yaml", dir, "--jobs", "2").CombinedOutput()
-	require.EqualError(t, err, "exit status 2", "%s", out)
-	require.Regexp(t, `^suite s.yaml --seed [1-9]\d* --out .* --memory .*/memory --jobs 2\n`, string(out))
-	require.NoDirExists(t, old(2))
-	require.DirExists(t, old(3))
+	for ci, flags := range map[string]string{"true": "--jobs 2", "": "--only-changes --jobs 2"} {
+		t.Setenv("CI", ci)
+		out, err := exec.CommandContext(t.Context(), nightlyScript, "s.yaml", dir, "--jobs", "2").CombinedOutput()
+		require.EqualError(t, err, "exit status 2", "%s", out)
+		require.Regexp(t, `^suite s.yaml --seed [1-9]\d* --out .* --memory .*/memory `+flags+"\n", string(out))
+	}
+	require.NoDirExists(t, old(3))
+	require.DirExists(t, old(4))
 	require.DirExists(t, notes)
 }
 
@@ -201,6 +204,10 @@ func TestAJobThatCannotStartSaysSo(t *testing.T) {
 		"a missing file": {"suite", "missing.yaml", "--out", "OUT"},
 		"a wrong flag":   {"suite", "--time-budgt", "1m", "smoke", "--out=OUT"},
 		"a wrong ticket": {"suite", "smoke", "--pass-despite", writeFile(t, "t.yaml", "findings: [{signature: a/b, fixed: COMMIT}]"), "-o", "OUT"},
+		"a wrong limit":  {"suite", "smoke", "--memory-limit", "80MiB", "-o", "OUT"},
+		"no limit":       {"suite", "smoke", "--memory-limit", "0", "-o", "OUT"},
+		"a wrong budget": {"suite", "smoke", "--repeat-budget", "-1s", "-o", "OUT"},
+		"no findings":    {"suite", writeFile(t, "s.yaml", "findings: missing.yaml\nruns: [{seed: 1}]"), "-o", "OUT"},
 		"a search":       {"search", "--target", "etcf", "-o", "OUT"},
 		"a merge":        {"merge", "OUT", "missing"},
 	} {
@@ -235,10 +242,41 @@ func TestSuggestedEntriesSettleTheirFinding(t *testing.T) {
 	lines := regexp.MustCompile(`  - \{target: store, .*?\}`).FindAllString(page, -1)
 	require.Len(t, lines, 3)
 
+	fillIn := strings.NewReplacer("NAME OR URL", "OPS-1", "COMMIT", "0123456", "REASON", "no longer shipped")
 	for i, want := range []reports.FindingState{reports.StateAccepted, reports.StateFixed, reports.StateObsolete} {
-		file := writeFile(t, "tickets.yaml", "findings:\n"+strings.Replace(lines[i], "COMMIT", "0123456", 1))
+		file := writeFile(t, "tickets.yaml", "findings:\n"+fillIn.Replace(lines[i]))
 		out := t.TempDir()
 		requireExit(t, child.Valid, "merge", "--memory", memory, "--pass-despite", file, out, recordedNight(3))
 		require.Equal(t, want, findingsOf(t, out)["store"].State)
 	}
+}
+
+func TestASuiteNamesItsFindingsAndPrintsOnlyChanges(t *testing.T) {
+	skipWithoutPython(t)
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS(nightsData)))
+	t.Chdir(dir)
+	t.Setenv("GITHUB_ACTIONS", "")
+	write := func(name, text string) { require.NoError(t, os.WriteFile(name, []byte(text), 0o644)) }
+	require.NoError(t, os.Mkdir("ci", 0o755))
+	write("ci/s.yaml", "findings: findings.yaml\n"+string(storedBytes(t, "nightly.yaml")))
+	write("ci/findings.yaml", "findings:\n")
+	write("plan", "phantom phantom phantom")
+	night := func(out string, flags ...string) string {
+		args := []string{"suite", "ci/s.yaml", "-o", out, "--memory", "memory", "--repeat-budget", "0s", "--only-changes"}
+		code, stdout, stderr := typed(t, append(args, flags...)...)
+		return fmt.Sprintf("%d\n%s%s", code, stdout, stderr)
+	}
+
+	printed := night("first", "--only", "seed 1")
+	require.Regexp(t, `(?s)^1\n.*\nnew: linear/phantom-value in store.*\nmemory/index.html\n`, printed)
+	require.NotContains(t, printed, "[1/1]")
+	require.Equal(t, "1\n", night("second", "--only", "seed 1"), "nothing has changed")
+
+	line := regexp.MustCompile(`  - \{.*ticket.*`).FindString(string(storedBytes(t, "second", reports.SummaryFile)))
+	write("ci/findings.yaml", "findings:\n"+strings.Replace(line, "NAME OR URL", "OPS-1", 1))
+	require.Regexp(t, "^0\n", night("shard", "--shard", "1/2"))
+	code, stdout, stderr := typed(t, "merge", "merged", "shard")
+	require.Equal(t, child.Error, code, "the other shard is missing: %s%s", stdout, stderr)
+	require.Equal(t, reports.StateAccepted, findingsOf(t, "merged")["store"].State)
 }

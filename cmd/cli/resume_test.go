@@ -75,7 +75,7 @@ func TestShardsOfDifferentSuitesDoNotMerge(t *testing.T) {
 	first := shard("1", "nodes: 3", "x")
 	requireExit(t, child.Unknown, "merge", t.TempDir(), first, shard("2", "nodes: 3", "x"))
 	requireExit(t, child.Usage, "merge", t.TempDir(), first, shard("2", "nodes: 5", "x"))
-	requireExit(t, child.Usage, "merge", t.TempDir(), first, shard("2", "nodes: 3", "y"))
+	requireExit(t, child.Usage, "merge", t.TempDir(), first, shard("2", "nodes: 3", "z"))
 }
 
 func TestReportLeavesForeignFilesAlone(t *testing.T) {

@@ -36,6 +36,8 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 		case s.runs > 0:
 			s.Quiet++
 		}
+		s.RateHits = s.Rate().Hits
+		s.RateRuns = s.Rate().Tries
 		n.addObstacles(s, *r)
 		r.SeenOn = distinct(r.SeenOn, []string{s.Server})
 		runs += s.runs
@@ -82,6 +84,10 @@ func (r *Row) addRun(run *Run, isHit bool) {
 		s.addRepeat(run, *r, isHit)
 	case isHit, run.Kind == Planned && run.Judged:
 		s.runs++
+		s.Runs++
+		if isHit {
+			s.Hits++
+		}
 	}
 
 	if s.spare != nil && s.spare.ID != s.Example.ID && s.isStale(s.spare) {

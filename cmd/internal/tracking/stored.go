@@ -42,6 +42,8 @@ type withoutSources struct {
 	Together   []string  `json:"together,omitempty"`
 	Repeats    int       `json:"repeats,omitempty"`
 	RepeatHits int       `json:"repeat_hits,omitempty"`
+	OtherHits  int       `json:"other_hits,omitempty"`
+	OtherRuns  int       `json:"other_runs,omitempty"`
 	Until      time.Time `json:"until,omitzero"`
 	Finder     string    `json:"finder,omitempty"`
 }
@@ -183,7 +185,7 @@ func (f *Stored) migrate() {
 	}
 	f.Sources = []Source{{
 		ID: f.Example.ID, Job: f.Example.Job, Class: f.Example.Class, Server: f.Last.Server,
-		Signatures: []string{f.Signature}, Example: f.Example,
+		Signatures: []string{f.Signature}, Example: f.Example, Hits: f.Hits - f.OtherHits, Runs: f.Runs - f.OtherRuns,
 		Repeats: f.Repeats, RepeatHits: f.RepeatHits, Clean: min(f.CleanRepeats, f.Repeats-f.RepeatHits), Until: f.Until,
 	}}
 	f.With = ""

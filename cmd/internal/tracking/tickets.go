@@ -19,6 +19,8 @@ type Ticket struct {
 	Settles reports.FindingState `json:"settles,omitempty"`
 	// Claim says what settles it, as in "fixed in 4f2a9c1".
 	Claim string `json:"claim,omitempty"`
+	// Whole has no effect. In records of release 0755a3ee, it extended a ticket to other signatures.
+	Whole bool `json:"whole,omitempty"`
 }
 
 // Tolerates reports whether the ticket accepts the bug in any release.
