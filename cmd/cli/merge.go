@@ -44,6 +44,9 @@ that it had in any of them. The exit codes are those of 'sunder suite'.`,
 			}
 			earlier := nights.open(cmd, a, false)
 			defer nights.close()
+			if !cmd.Flags().Changed("pass-despite") {
+				earlier.Tickets, earlier.OfSuite = record.SuiteTickets(parts)
+			}
 			result, err := search.Merge(cmd.Context(), a.system(), earlier, out, parts, display(cmd, out, cmdline.Text))
 			if err != nil {
 				return cmdline.Usage(cmd, err)

@@ -279,4 +279,14 @@ func TestASuiteNamesItsFindingsAndPrintsOnlyChanges(t *testing.T) {
 	code, stdout, stderr := typed(t, "merge", "merged", "shard")
 	require.Equal(t, child.Error, code, "the other shard is missing: %s%s", stdout, stderr)
 	require.Equal(t, reports.StateAccepted, findingsOf(t, "merged")["store"].State)
+
+	write("empty.yaml", "findings:\n")
+	code, _, _ = typed(t, "merge", "--pass-despite", "empty.yaml", "replaced", "shard")
+	require.Equal(t, child.Invalid, code, "the flag replaces the suite's file")
+
+	write("plan", "phantom")
+	code, _, _ = typed(t, "suite", "nightly.yaml", "-o", "other", "--only", "seed 1")
+	require.Equal(t, child.Invalid, code)
+	code, _, _ = typed(t, "merge", "both", "shard", "other")
+	require.Equal(t, child.Invalid, code, "the tickets of one suite do not apply to another")
 }

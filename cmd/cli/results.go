@@ -96,12 +96,20 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 }
 
 // displayChanges is like display, but leaves out the rows that have not changed. It prints nothing more than warnings
-// if no row has, and the status is that of the last night.
-func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Status) func(record.Result) {
+// if no row has, and the outcomes that did not pass for other reasons are those of the last night.
+func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Suite) func(record.Result) {
+	troubles := func(s reports.Suite) (all []string) {
+		for _, o := range s.Outcomes {
+			if o.Status != reports.Passed && (o.Status != reports.Failed || o.Signatures == "") {
+				all = append(all, cmp.Or(o.ID, o.Name), string(o.Status))
+			}
+		}
+		return all
+	}
 	return func(r record.Result) {
 		warnOf(cmd.ErrOrStderr(), r.Suite)
 		r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f reports.SuiteFinding) bool { return !f.Changed })
-		if len(r.Findings) > 0 || r.Worst() != last {
+		if len(r.Findings) > 0 || !slices.Equal(troubles(r.Suite), troubles(last)) {
 			printOutcomes(cmd.OutOrStdout(), memoryDir, r.Suite)
 		}
 	}

@@ -100,7 +100,7 @@ func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []
 
 	show := display(cmd, f.out, f.format)
 	if f.onlyChanges {
-		show = displayChanges(cmd, f.nights.dir, f.nights.memory.LastStatus(plan.Series))
+		show = displayChanges(cmd, f.nights.dir, f.nights.memory.Latest[plan.Series])
 	}
 
 	runner := f.suiteRunner(f.progress(cmd), cells)

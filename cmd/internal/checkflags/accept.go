@@ -194,9 +194,18 @@ type Accept struct {
 func (a *Accept) String() string { return a.path }
 func (a *Accept) Type() string   { return "file" }
 
-// Tickets returns the entries that a job can apply: those whose only conditions are a target and its versions.
-func (a *Accept) Tickets() []tracking.Ticket {
-	return slices.DeleteFunc(slices.Clone(a.tickets), tolerableOnlyInARun)
+// Tickets returns the entries for a job. One with other conditions than a target and its versions accepts nothing
+// there, but its claim of a fix still counts.
+func (a *Accept) Tickets() (all []tracking.Ticket) {
+	for _, t := range a.tickets {
+		if tolerableOnlyInARun(t) {
+			t.About = ""
+		}
+		if t.About != "" || t.Settles != "" {
+			all = append(all, t)
+		}
+	}
+	return all
 }
 
 func tolerableOnlyInARun(t tracking.Ticket) bool { return t.Tolerates() && needsHistory(t.KnownBug) }

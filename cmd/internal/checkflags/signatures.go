@@ -33,7 +33,7 @@ func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 	console.Warn(w, a.path, mistakes)
 }
 
-// WarnOfConditions names the entries that [Accept.Tickets] leaves out.
+// WarnOfConditions names the entries that accept nothing in [Accept.Tickets].
 func (a *Accept) WarnOfConditions(w io.Writer) {
 	var warnings []string
 	for _, b := range a.tickets {

@@ -219,3 +219,98 @@ func TestCleanRepeatsHideNothingOfAKilledNight(t *testing.T) {
 	require.Equal(t, []string{"no longer reproduced log/a"}, rows(result))
 	require.Equal(t, reports.Failed, result.Worst())
 }
+
+func TestAnOldTicketHidesNoReturnThatAnotherJobHasSeenFirst(t *testing.T) {
+	n := newNightly(t)
+	n.tickets = []tracking.Ticket{ticket("log/a")}
+	n.repeat = &bugA
+	n.night(bugA)
+	n.repeat = &valid
+	require.Equal(t, []string{"no longer reproduced log/a"}, rows(n.night(valid)))
+
+	other := newNightly(t)
+	other.path = n.path
+	other.series = "other"
+	require.Equal(t, []string{"returned log/a"}, rows(other.night(bugA)))
+	require.Equal(t, reports.Failed, n.night(bugA).Worst())
+}
+
+func TestAMergeWithoutTheMemoryKeepsAReturn(t *testing.T) {
+	n := newNightly(t)
+	n.tickets = []tracking.Ticket{ticket("log/a")}
+	n.repeat = &bugA
+	n.night(bugA)
+	n.repeat = &valid
+	n.night(valid)
+	n.night(bugA)
+
+	sys := &recordtest.System{}
+	parts, err := record.LoadParts(t.Context(), sys, []string{n.out})
+	require.NoError(t, err)
+	d, err := record.Open(t.Context(), sys, t.TempDir())
+	require.NoError(t, err)
+	defer d.Close()
+	d.Nights.Tickets = n.tickets
+	require.Equal(t, reports.Failed, d.Merge(t.Context(), parts, nil, nil).Worst())
+}
+
+func TestAClosedRowStillOwesItsFailure(t *testing.T) {
+	n := newNightly(t)
+	n.repeat = &bugA
+	n.night(bugA)
+	n.repeat = &valid
+	n.night(valid)
+	m := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
+	m.Findings[0].Unreported = true // as if both nights had been killed after their repeats
+	require.NoError(t, errors.Join(m.publish(), m.Close()))
+
+	result := n.night(valid)
+	require.Equal(t, reports.Failed, result.Worst())
+	require.True(t, result.Findings[0].Changed)
+	require.Equal(t, reports.Passed, n.night(valid).Worst())
+}
+
+func TestAHitThatFailsLeavesNoRowFixed(t *testing.T) {
+	const fix = "  - {signature: log/a, fixed: v1.2.0"
+	for name, c := range map[string]struct{ file, server, want string }{
+		"the claim is withdrawn":  {"", "raft@v1.1.0", "ongoing log/a"},
+		"a release before since":  {fix + ", since: v1.1.0}", "raft@v1.0.0", "ongoing log/a"},
+		"a commit beside it":      {fix + "}\n  - {signature: log/a, fixed: 4f2a9c1}", "raft@v1.1.0", "returned log/a"},
+		"a bound, and its ticket": {fix + ", at_most: 3}\n  - {signature: log/a, ticket: A}", "raft@v1.2.0", "returned log/a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNightly(t)
+			n.tickets = parse(t, fix+"}")
+			require.Equal(t, []string{"fixed log/a"}, rows(n.night(at("raft@v1.1.0", "log/a"))))
+
+			n.tickets = parse(t, c.file)
+			n.killed = true
+			require.Equal(t, []string{c.want}, rows(n.night(valid, at(c.server, "log/a"))))
+			n.killed = false
+			require.Equal(t, reports.Failed, n.night(valid).Worst())
+		})
+	}
+}
+
+func TestAStandInWithOtherSettingsClosesNothing(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, class, variant string
+		want                  reports.FindingState
+	}{
+		"the test case is edited":  {"unsafe", "unsafe", "sync=always", reports.StateClosed},
+		"it is renamed":            {"unsafe", "renamed", "sync=never", reports.StateClosed},
+		"only a safe one is left":  {"unsafe", "safe", "sync=always", reports.StateOngoing},
+		"a search has other flags": {tracking.SearchClass, tracking.SearchClass, "sync=always", reports.StateOngoing},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNightly(t)
+			n.class = c.first
+			n.repeat = &bugA
+			n.night(recordtest.Run{Signatures: bugA.Signatures, Server: "raft@v1.0.0", Variant: "sync=never"})
+
+			n.class = c.class
+			n.repeat = &valid
+			require.Equal(t, c.want, n.night(recordtest.Run{Server: "raft@v1.0.1", Variant: c.variant}).Findings[0].State)
+		})
+	}
+}

@@ -162,16 +162,6 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 	return m.Keep(dir, r.Result(), true)
 }
 
-// LastStatus returns the status of a job's latest night. A job without one counts as passed.
-func (m *Memory) LastStatus(job string) reports.Status {
-	for _, n := range slices.Backward(m.Nights) {
-		if n.Name == job {
-			return n.Status
-		}
-	}
-	return reports.Passed
-}
-
 // isActive reports whether a job has run lately, alone or merged with others.
 func (m *Memory) isActive(job string) bool {
 	for name := range m.Latest {

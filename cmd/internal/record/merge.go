@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/kballard/go-shellquote"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 )
 
 // A Part is a directory to merge.
@@ -85,6 +87,22 @@ func expand(dir string) []string {
 	return below
 }
 
+// SuiteTickets returns the tickets of the file that the suite of some parts has named. ok is false unless all parts
+// have the same ones.
+func SuiteTickets(parts []Part) (tickets []tracking.Ticket, ok bool) {
+	for _, p := range parts {
+		if len(p.Jobs) == 0 || p.Jobs[0].Name == "" { // it has left nothing
+			continue
+		}
+		if !p.Background.OfSuite || ok && !reflect.DeepEqual(tickets, p.Background.Tickets) {
+			return nil, false
+		}
+		tickets = p.Background.Tickets
+		ok = true
+	}
+	return tickets, ok
+}
+
 // CheckMerge returns an error if the output directory, which need not exist, overlaps a part. A merge would then copy
 // its own copies, or write over its input.
 func CheckMerge(out string, parts []Part) error {
@@ -150,9 +168,8 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, 
 	}
 	merged.Background = d.recall(merged)
 	for _, p := range parts {
-		if p.Background.OfSuite && d.Nights.Tickets == nil {
-			merged.Background.Tickets = append(merged.Background.Tickets, p.Background.Tickets...)
-			merged.Background.OfSuite = true
+		if d.Nights.Memory == nil {
+			merged.Background.Inherit(p.Background.Rows)
 		}
 	}
 

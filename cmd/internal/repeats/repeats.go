@@ -97,7 +97,7 @@ func dueTurns(rows tracking.Rows, efforts map[string]*effort) (due []turn) {
 			if efforts[key] == nil {
 				efforts[key] = &effort{}
 			}
-			if t := (turn{s, row, efforts[key]}); s.Due && !t.over && t.needsRepeat() {
+			if t := (turn{s, row, efforts[key]}); s.Due && !s.OtherSettings && !t.over && t.needsRepeat() {
 				due = append(due, t)
 			}
 		}

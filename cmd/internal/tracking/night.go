@@ -82,8 +82,7 @@ func (n *Night) begin(r *Row) {
 	informed := func(job string) bool { return slices.Contains(r.Informed, job) }
 	ranAgain := slices.ContainsFunc(n.Jobs, informed) && n.Started.After(r.Night)
 	dayHasPassed := r.Informed != nil && n.Started.Sub(r.Night) > day
-	unreported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Unreported })
-	if (ranAgain || dayHasPassed) && !unreported {
+	if (ranAgain || dayHasPassed) && !r.isUnreported() {
 		r.apply(nextNight)
 	}
 
@@ -97,9 +96,19 @@ func (n *Night) begin(r *Row) {
 		r.putFirst(isNew)
 	}
 
-	if t := n.speaksFor(*r, r.Findings[0]); t.isClaim() && (r.apply(claim) || t.Claim != r.Claim.Claim) {
+	t := n.speaksFor(*r, r.Findings[0])
+	failsBeforeTheFix := slices.ContainsFunc(n.hitsOf(*r), func(h Hit) bool { return h.Fails && t.lacksFix(h.Run.Server) })
+	if t.isClaim() && !failsBeforeTheFix && (r.apply(claim) || t.Claim != r.Claim.Claim) {
 		r.Claim = t
 		r.Watched = 0
+	}
+
+	isNewClaim := t.isClaim() && !slices.Contains(r.Listed, t.Claim)
+	for i, f := range r.Findings {
+		r.Findings[i].Unreported = f.Unreported && !isNewClaim // a person has seen it
+		for _, t := range n.ticketsOf(*r, f) {
+			r.Listed = distinct(r.Listed, []string{t.name()})
+		}
 	}
 }
 
@@ -129,6 +138,10 @@ func (f Finding) fresh() []Hit {
 func (n *Night) update(r *Row) {
 	if slices.ContainsFunc(r.Findings, r.isHit) && r.apply(hit) {
 		n.reopen(r)
+	}
+	failsAgain := func(f Finding) bool { return slices.ContainsFunc(f.fresh(), Hit.fails) }
+	if slices.ContainsFunc(r.Findings, failsAgain) && r.apply(unaccepted) {
+		r.Claim = Ticket{}
 	}
 
 	fresh := map[*Run]bool{}
@@ -170,14 +183,9 @@ func (n *Night) reopen(r *Row) {
 	for i := range r.Sources {
 		r.Sources[i].forgetCleanRepeats()
 	}
-	if r.Claim.Claim != "" { // it may have left the file
-		r.Outdated = distinct(r.Outdated, []string{r.Claim.Claim})
-	}
-	for i, f := range r.Findings {
+	r.Outdated = r.Listed
+	for i := range r.Findings {
 		r.Findings[i].Hits = 0
-		for _, t := range n.ticketsOf(*r, f) {
-			r.Outdated = distinct(r.Outdated, []string{t.name()})
-		}
 	}
 }
 
@@ -207,11 +215,10 @@ func (n *Night) applyTickets(r *Row) {
 
 // report makes sure that some night fails for each hit, even if the night of that hit was killed.
 func (n *Night) report(r *Row, f *Finding) {
-	if r.Accepted != "" || n.speaksFor(*r, *f).isClaim() { // a person has named it since
-		f.Unreported = false
-	}
+	f.Unreported = f.Unreported && r.Accepted == ""
 	f.Recovered = f.Unreported && n.Reports
 	f.Unreported = !n.Done && (f.Unreported || slices.ContainsFunc(f.fresh(), Hit.fails))
+	r.Changed = r.Changed || f.Recovered
 	r.OtherJobs = r.OtherJobs && !f.Recovered
 }
 

@@ -3,6 +3,7 @@ package tracking
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -22,7 +23,13 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 		n.assign(&r.Sources[i])
 	}
 	for i := range n.Runs {
-		r.addRun(&n.Runs[i], fresh[&n.Runs[i]])
+		run := &n.Runs[i]
+		if s, sought := r.sourceOf(run); sought && s != nil && !fresh[run] && n.hasOtherSettings(*s, run) {
+			s.OtherSettings = true
+			s.Blocked = "no test case has the settings with which the server showed it"
+			continue
+		}
+		r.addRun(run, fresh[run])
 	}
 
 	for i := range r.Sources {
@@ -62,6 +69,21 @@ func (n *Night) assign(s *Source) {
 	if s.Due {
 		s.Blocked = ""
 	}
+}
+
+// hasOtherSettings reports whether a repeat is made by a stand-in whose server differs from that of a source in more
+// than its version. A clean repeat then says nothing. Only an edit of the very test case can be the fix, and searches
+// have no names that would tell them apart.
+func (n *Night) hasOtherSettings(s Source, repeat *Run) bool {
+	settings := func(deployment string) string {
+		_, rest, _ := strings.Cut(deployment, " ")
+		return rest
+	}
+	isOwnTestCase := repeat.Job == s.Job && repeat.Class == s.Class && s.Class != SearchClass
+	return !isOwnTestCase && s.Deployment != "" && slices.ContainsFunc(n.Runs, func(run Run) bool {
+		isStandIn := run.Kind == Planned && run.Job == repeat.Job && run.Class == repeat.Class
+		return isStandIn && run.Deployment != "" && settings(run.Deployment) != settings(s.Deployment)
+	})
 }
 
 // addRun adds a run to the source that it is for, or else to that of its test case.
@@ -190,7 +212,7 @@ func (r *Row) lend() {
 
 // addObstacles notes why the night has not repeated a source.
 func (n *Night) addObstacles(s *Source, r Row) {
-	untested := false
+	untested := s.OtherSettings
 	for _, o := range n.Obstacles {
 		if o.Source == s.ID && o.Target == r.Target && r.has(o.Signature) {
 			s.Blocked = cmp.Or(s.Blocked, o.Why)

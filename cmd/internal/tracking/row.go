@@ -52,6 +52,7 @@ const (
 	newSignature              // a further signature joins it
 	claim                     // a ticket declares it fixed or obsolete
 	hit                       // it shows, and not only in releases that lack its fix
+	unaccepted                // it shows in a release that lacks its fix, but no ticket accepts that
 	ruledOut                  // each source has enough clean repeats
 	quiet                     // each source that has not is quiet
 )
@@ -63,7 +64,7 @@ var transitions = map[State]map[event]State{
 	Ongoing:  {newSignature: New, claim: Settled, ruledOut: Closed, quiet: Unseen},
 	Unseen:   {hit: Ongoing, claim: Settled},
 	Closed:   {hit: Returned, claim: Settled},
-	Settled:  {hit: Returned},
+	Settled:  {hit: Returned, unaccepted: Ongoing},
 }
 
 // Open reports whether the bug is taken to be there.
@@ -96,9 +97,10 @@ type Row struct {
 	Claim Ticket
 	// Watched counts the nights since that claim.
 	Watched int
-	// ReturnedAt is the start of the night of its last return, and Outdated names the tickets that it had then.
+	// ReturnedAt is the start of the night of its last return.
 	ReturnedAt time.Time
-	Outdated   []string
+	// Listed names all tickets that have listed it, in the file of any job. Outdated names those from before that return.
+	Listed, Outdated []string
 
 	// Accepted is the reason of the ticket that accepts it, and Unchecked says what that has left unchecked.
 	Accepted, Unchecked string
@@ -107,8 +109,8 @@ type Row struct {
 	// NightsLeft estimates the nights until it closes.
 	NightsLeft int
 
-	// Changed says that tonight has changed its state, other than from new or returned to ongoing. OtherJobs says that
-	// only other jobs than tonight's look for it.
+	// Changed says that tonight has news of it: another state, unless that is ongoing after new or returned, or a hit
+	// of a killed night. OtherJobs says that only other jobs than tonight's look for it.
 	Changed, OtherJobs bool
 }
 
@@ -145,7 +147,11 @@ func (r *Row) apply(e event) bool {
 }
 
 // Active reports whether later nights look for the row, and so need its evidence.
-func (r Row) Active() bool { return r.State.Open() || r.IsWatched() }
+func (r Row) Active() bool { return r.State.Open() || r.IsWatched() || r.isUnreported() }
+
+func (r Row) isUnreported() bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Unreported })
+}
 
 // IsWatched reports whether the row was declared fixed so recently that it is still repeated.
 func (r Row) IsWatched() bool {

@@ -61,7 +61,7 @@ func TestRowsSurviveStorage(t *testing.T) {
 			Target: "etcd", State: state, Findings: []Finding{finding("log/a", 3), finding("log/b", 2)},
 			Sources: []Source{{ID: "1", Repeats: 7, RepeatHits: 5, Clean: 2, Quiet: 1, Until: at}},
 			Runs:    9, RunsSinceHit: 4, Night: at, SeenOn: []string{"etcd@v1", "etcd@v2"}, Informed: []string{"nightly"},
-			Watched: 2, ReturnedAt: at, Outdated: []string{"OPS-1"},
+			Watched: 2, ReturnedAt: at, Listed: []string{"OPS-1", "OPS-2"}, Outdated: []string{"OPS-1"},
 			Accepted: "OPS-2", Unchecked: "some calls", Extensions: []string{"a line"}, NightsLeft: 2,
 		}
 		if state == Settled {

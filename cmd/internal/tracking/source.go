@@ -69,6 +69,9 @@ type tonight struct {
 	// Hit and Confirmed say whether the source has shown the row, and whether its example has.
 	Hit, Confirmed bool
 
+	// OtherSettings says that the test case that stands in for it runs the server with other settings.
+	OtherSettings bool
+
 	// abnormal says that a repeat has hung or crashed.
 	abnormal bool
 	// runs counts the runs that could have shown the row, and clean the clean repeats.

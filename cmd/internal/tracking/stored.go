@@ -30,6 +30,7 @@ type Stored struct {
 	Informed   []string  `json:"informed,omitempty"`
 	FixedIn    []string  `json:"fixed_in,omitempty"`
 	ReturnedAt time.Time `json:"returned_at,omitzero"`
+	Listed     []string  `json:"listed,omitempty"`
 	Outdated   []string  `json:"refuted,omitempty"`
 	Extensions []string  `json:"extensions,omitempty"`
 
@@ -78,6 +79,7 @@ func (r Row) Flatten() (all []Stored) {
 	first.Informed = r.Informed
 	first.FixedIn = r.Claim.Fixed
 	first.ReturnedAt = r.ReturnedAt
+	first.Listed = r.Listed
 	first.Outdated = r.Outdated
 	first.Extensions = r.Extensions
 	return all
@@ -121,13 +123,18 @@ func (f Stored) row() Row {
 	r := Row{
 		Target: f.Target, Findings: []Finding{f.finding()}, Sources: slices.Clone(f.Sources),
 		Runs: f.Runs, RunsSinceHit: f.RunsSinceHit, Night: f.Night, Informed: f.Informed, SeenOn: strings.Fields(f.SeenOn),
-		Watched: f.Watched, ReturnedAt: f.ReturnedAt, Outdated: f.Outdated,
+		Watched: f.Watched, ReturnedAt: f.ReturnedAt, Listed: f.Listed, Outdated: f.Outdated,
 		Accepted: f.Accepted, Unchecked: f.Unchecked, Extensions: f.Extensions, NightsLeft: f.NightsLeft,
 	}
 	for i := range r.Sources {
 		r.Sources[i].tonight = tonight{}
 	}
 
+	if r.Listed == nil { // earlier releases knew only these
+		r.Listed = slices.DeleteFunc(distinct(f.Outdated, []string{f.Accepted, f.Settled}), func(name string) bool {
+			return name == ""
+		})
+	}
 	r.Claim.Claim = f.Settled
 	r.Claim.Fixed = f.FixedIn
 	r.State = State(max(0, slices.Index(stateNames, f.State)))

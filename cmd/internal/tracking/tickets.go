@@ -15,7 +15,7 @@ import (
 type Ticket struct {
 	history.KnownBug
 	// Settles is [reports.StateFixed], [reports.StateObsolete], or empty for a bug that is merely accepted. A bug that
-	// is fixed in some releases is accepted in the earlier ones.
+	// is fixed in some releases is accepted in the earlier ones, unless the ticket has no reason.
 	Settles reports.FindingState `json:"settles,omitempty"`
 	// Claim says what settles it, as in "fixed in 4f2a9c1".
 	Claim string `json:"claim,omitempty"`
@@ -96,7 +96,7 @@ func accepting(tickets []Ticket, server string) (accepts Ticket) {
 		if t.isClaim() && (!affected || !t.Tolerates()) {
 			return Ticket{}
 		}
-		if affected {
+		if affected && t.About != "" {
 			accepts = t
 		}
 	}
@@ -108,13 +108,27 @@ func (k Known) ticketsOf(r Row, f Finding) []Ticket {
 	return k.listing(r.Target, signature.Names{Current: f.Signature, Former: f.Formerly})
 }
 
-// speaksFor returns the ticket that speaks for a finding of a row, or the zero value. A claim goes first.
+// speaksFor returns the ticket that speaks for a finding of a row, or the zero value. A claim goes first,
+// and above all one that tolerates nothing.
 func (k Known) speaksFor(r Row, f Finding) Ticket {
 	tickets := r.applicable(k.ticketsOf(r, f))
 	if len(tickets) == 0 {
 		return Ticket{}
 	}
+	if i := slices.IndexFunc(tickets, func(t Ticket) bool { return !t.Tolerates() }); i >= 0 {
+		return tickets[i]
+	}
 	return tickets[max(0, slices.IndexFunc(tickets, Ticket.isClaim))]
+}
+
+// Inherit adds those of some rows to which not all tickets apply, so that a merge without their memory accepts no more
+// than its shards did.
+func (k *Known) Inherit(rows Rows) {
+	for _, r := range rows {
+		if (r.State.gone() || r.Outdated != nil) && !k.Rows.has(r.Target, r.Findings[0].Signature) {
+			k.Rows = append(k.Rows, r)
+		}
+	}
 }
 
 // Doubts returns a warning for each ticket that may cover more or less than it seems to. tested has the job's targets.
