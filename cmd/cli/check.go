@@ -284,10 +284,7 @@ func printResults(cmd *cobra.Command, h *history.History, results []checking.Res
 	if err := cmd.Context().Err(); err != nil {
 		return err
 	}
-	if verdict != checking.Valid {
-		return verdictError(verdict)
-	}
-	return nil
+	return verdictError(verdict)
 }
 
 func printJSON(cmd *cobra.Command, h *history.History, results []checking.Result) error {
@@ -298,7 +295,7 @@ func printJSON(cmd *cobra.Command, h *history.History, results []checking.Result
 		APICoverage reports.APICoverage `json:"api_coverage,omitempty"`
 		Results     []checking.Result   `json:"results"`
 	}{verdict, reports.CoverageOf(h), reports.APICoverageOf(h), results})
-	if err = errors.Join(err, cmd.Context().Err()); err != nil || verdict == checking.Valid {
+	if err = errors.Join(err, cmd.Context().Err()); err != nil {
 		return err
 	}
 	return verdictError(verdict)

@@ -70,7 +70,6 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 
 // exitCode returns the exit code for the error of a command, and prints the error unless the command has done so.
 func exitCode(err error, stdout, stderr io.Writer) int {
-	var verdict verdictError
 	var usage cmdline.UsageError
 	var exit cmdline.ExitCode
 	switch {
@@ -78,8 +77,6 @@ func exitCode(err error, stdout, stderr io.Writer) int {
 		return child.Valid
 	case errors.As(err, &exit):
 		return int(exit)
-	case errors.As(err, &verdict):
-		return verdict.code()
 	case errors.As(err, &usage):
 		printError(stderr, err)
 		fmt.Fprintf(stderr, "See '%s --help'.\n", usage.Command)
@@ -114,16 +111,15 @@ func printError(w io.Writer, err error) {
 	}
 }
 
-// verdictError turns a verdict into an exit code. It is not printed, because the verdict already was.
-type verdictError checking.Verdict
-
-func (v verdictError) Error() string { return checking.Verdict(v).String() }
-
-func (v verdictError) code() int {
-	if checking.Verdict(v) == checking.Invalid {
-		return child.Invalid
+// verdictError returns the exit code of a verdict as an error, or nil if the verdict is valid.
+func verdictError(v checking.Verdict) error {
+	switch v {
+	case checking.Valid:
+		return nil
+	case checking.Invalid:
+		return cmdline.ExitCode(child.Invalid)
 	}
-	return child.Unknown
+	return cmdline.ExitCode(child.Unknown)
 }
 
 // app holds what all commands share.

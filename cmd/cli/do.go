@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -85,10 +84,7 @@ func down(cmd *cobra.Command, dir string) error {
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n%s\n", summary.Verdict, console.OneLine(summary.Why),
 		filepath.Join(dir, reports.HTMLFile))
-	if summary.Verdict != checking.Valid {
-		return verdictError(summary.Verdict)
-	}
-	return nil
+	return verdictError(summary.Verdict)
 }
 
 // awaitShutdown waits until the cluster has shut down.

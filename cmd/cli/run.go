@@ -281,10 +281,8 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		return cmdline.Usage(cmd, err)
 	case err != nil:
 		return err
-	case o.Verdict != checking.Valid:
-		return verdictError(o.Verdict)
 	}
-	return nil
+	return verdictError(o.Verdict)
 }
 
 // judge compares a run with an expectation that allows a violation, and returns the error for the exit code.
