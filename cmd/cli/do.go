@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -75,9 +74,15 @@ func down(cmd *cobra.Command, dir string) error {
 	if _, err := remote.Do(cmd.Context(), "down"); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	if err := awaitShutdown(cmd.Context(), remote); err != nil {
-		return err
+
+	isDown := func() bool {
+		_, err := remote.State(cmd.Context())
+		return errors.Is(err, byhand.ErrNotUp)
 	}
+	if !wait.Until(cmd.Context(), 100*time.Millisecond, isDown) {
+		return cmd.Context().Err()
+	}
+
 	summary, err := reports.ReadSummary(dir)
 	if err != nil {
 		return err
@@ -85,15 +90,4 @@ func down(cmd *cobra.Command, dir string) error {
 	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n%s\n", summary.Verdict, console.OneLine(summary.Why),
 		filepath.Join(dir, reports.HTMLFile))
 	return verdictError(summary.Verdict)
-}
-
-// awaitShutdown waits until the cluster has shut down.
-func awaitShutdown(ctx context.Context, r byhand.Remote) error {
-	if !wait.Until(ctx, 100*time.Millisecond, func() bool {
-		_, err := r.State(ctx)
-		return errors.Is(err, byhand.ErrNotUp)
-	}) {
-		return ctx.Err()
-	}
-	return nil
 }

@@ -79,11 +79,7 @@ func (t *trialFlags) plan(f *runFlags, given *pflag.FlagSet, timeout time.Durati
 	for _, pair := range t.flags {
 		args = append(args, "--target-flag", pair)
 	}
-	run := f.newRun(f)
-	if err := run.ParseFlags(args); err != nil {
-		return nil, err
-	}
-	return f.plan()
+	return f.parse(args)
 }
 
 // run starts the target, and tries its operations and faults.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -162,7 +161,7 @@ func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run rep
 	if isTry {
 		fromMemory = append(slices.Clip(fromMemory), "speed") // the times of the steps depend on it
 	}
-	for _, flag := range slices.Sorted(maps.Keys(p.Randomized)) {
+	for _, flag := range sorted(p.Randomized) {
 		if !isTry || slices.Contains(fromMemory, flag) {
 			continue
 		}

@@ -19,7 +19,6 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
 	"github.com/sunder-dev/sunder/reports"
@@ -201,9 +200,8 @@ func (a app) atMost(c suite.Cell) time.Duration {
 	for _, flag := range []string{"time-limit", "launch-timeout", "recover-timeout", "check-timeout"} {
 		sum += min(max(a.duration(c, flag), 0), most)
 	}
-	if p, err := a.planOf(c.Args()); err == nil { // otherwise the run fails at once
-		sum += min(max(p.Test.TimeLimit-a.duration(c, "time-limit"), spec.Overtime(p.Test), 0), most)
-		_ = targetset.Close(p.Test.Target) // idle connections
+	if test, ok := a.describe(c.Args()); ok { // otherwise the run fails at once
+		sum += min(max(test.TimeLimit-a.duration(c, "time-limit"), spec.Overtime(&test), 0), most)
 	}
 	return sum
 }

@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 )
 
 // sweep removes what the killed run in a directory has left outside it, such as containers. The directory need not
 // exist any more.
 func (a app) sweep(ctx context.Context, runDir string) error {
 	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(a.Fleets)) {
+	for _, name := range sorted(a.Fleets) {
 		clean := a.Fleets[name].CleanRun
 		if clean == nil {
 			continue

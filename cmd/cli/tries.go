@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -176,7 +175,7 @@ func makeOut(given, command string) (string, error) {
 }
 
 func printOthers(w io.Writer, others map[string]string) {
-	for _, signature := range slices.Sorted(maps.Keys(others)) {
+	for _, signature := range sorted(others) {
 		report := filepath.Join(others[signature], reports.HTMLFile)
 		fmt.Fprintln(w, console.OneLine(fmt.Sprintf("another finding, which does not count: %s in %s", signature, report)))
 	}

@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
@@ -66,7 +66,7 @@ func terminalInput() *os.File {
 	if os.Getenv(detachedEnv) != "" {
 		return nil
 	}
-	if !term.IsTerminal(int(os.Stdin.Fd())) {
+	if !console.IsTerminal(os.Stdin) {
 		return os.Stdin
 	}
 	read, write, err := os.Pipe()
@@ -147,10 +147,8 @@ const upMark = "up: "
 
 // prompt executes commands until the input ends, and then shuts the cluster down.
 func prompt(ctx context.Context, desk *byhand.Desk, in io.Reader, out io.Writer) {
-	file, ok := out.(*os.File)
-	asks := ok && term.IsTerminal(int(file.Fd()))
 	ask := func() {
-		if asks {
+		if console.IsTerminal(out) {
 			fmt.Fprint(out, "sunder> ")
 		}
 	}
@@ -237,8 +235,7 @@ func follow(ctx context.Context, path string, begin int64, ended <-chan error, w
 		return err
 	}
 	lines := bufio.NewReader(file)
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
+	tick := time.Tick(50 * time.Millisecond)
 	show := func() (up bool) {
 		for {
 			line, err := lines.ReadString('\n') // the process writes whole lines
@@ -254,12 +251,11 @@ func follow(ctx context.Context, path string, begin int64, ended <-chan error, w
 			return ctx.Err()
 		case err := <-ended:
 			show()
-			var exit *exec.ExitError
-			if errors.As(err, &exit) {
+			if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 				return cmdline.ExitCode(exit.ExitCode())
 			}
 			return errors.Join(errors.New("the background process exited before the cluster was up"), err)
-		case <-tick.C:
+		case <-tick:
 			if show() {
 				return nil
 			}

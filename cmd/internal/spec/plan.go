@@ -107,8 +107,7 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 func (s *Spec) noteGivenFlags() {
 	s.Given = map[string]bool{}
 	s.flags.Visit(func(flag *pflag.Flag) { s.Given[flag.Name] = true })
-	auth := s.flags.Lookup("auth")
-	s.auth = auth != nil && auth.Value.String() == "true"
+	s.auth = s.option("auth") == "true"
 }
 
 // chooseSettings applies the settings that the user's flags imply, and then those of the profile. It returns the
