@@ -22,7 +22,7 @@ import (
 // Lines of the last two kinds name only the top-level directory, because such code may be renamed or moved. Files that
 // skip accepts, and tests, are left out. A type that has moved is also listed under the alias that it left behind.
 func Formats(source fs.FS, skip func(path string) bool) (string, error) {
-	files := map[string][]*ast.File{} // by directory
+	var files []sourceFile
 	err := fs.WalkDir(source, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -40,7 +40,7 @@ func Formats(source fs.FS, skip func(path string) bool) (string, error) {
 		if err != nil {
 			return err
 		}
-		files[path.Dir(name)] = append(files[path.Dir(name)], file)
+		files = append(files, sourceFile{file, path.Dir(name)})
 		return nil
 	})
 	if err != nil {
@@ -48,34 +48,35 @@ func Formats(source fs.FS, skip func(path string) bool) (string, error) {
 	}
 
 	all := structsOf(files)
-	lines := aliasFormats(files, all)
-	for dir, inDir := range files {
-		for _, file := range inDir {
-			lines = append(lines, formatsOf(file, dir, all)...)
-		}
+	var lines []string
+	for _, file := range files {
+		lines = append(lines, formatsOf(file, all)...)
 	}
 	return Listing(lines), nil
+}
+
+// A sourceFile is a parsed file in its directory.
+type sourceFile struct {
+	*ast.File
+	dir string
 }
 
 // A declaration is a struct type in its file.
 type declaration struct {
 	*ast.StructType
-	file *ast.File
-	dir  string
+	file sourceFile
 }
 
 // structs has the named struct types by directory.Name.
 type structs map[string]declaration
 
-func structsOf(files map[string][]*ast.File) structs {
+func structsOf(files []sourceFile) structs {
 	all := structs{}
-	for dir, inDir := range files {
-		for _, file := range inDir {
-			for n := range ast.Preorder(file) {
-				if spec, ok := n.(*ast.TypeSpec); ok {
-					if s, ok := spec.Type.(*ast.StructType); ok {
-						all[dir+"."+spec.Name.Name] = declaration{s, file, dir}
-					}
+	for _, file := range files {
+		for n := range ast.Preorder(file.File) {
+			if spec, ok := n.(*ast.TypeSpec); ok {
+				if s, ok := spec.Type.(*ast.StructType); ok {
+					all[file.dir+"."+spec.Name.Name] = declaration{s, file}
 				}
 			}
 		}
@@ -84,13 +85,13 @@ func structsOf(files map[string][]*ast.File) structs {
 }
 
 // find returns the struct that an expression in a file names, if any.
-func (all structs) find(name ast.Expr, file *ast.File, dir string) (d declaration, ok bool) {
+func (all structs) find(name ast.Expr, file sourceFile) (d declaration, ok bool) {
 	var key string
 	switch name := name.(type) {
 	case *ast.Ident:
-		key = dir + "." + name.Name
+		key = file.dir + "." + name.Name
 	case *ast.SelectorExpr:
-		key = importedAs(file, name.X.(*ast.Ident).Name) + "." + name.Sel.Name
+		key = importedAs(file.File, name.X.(*ast.Ident).Name) + "." + name.Sel.Name
 	}
 	for ; key != "" && !ok; _, key, _ = strings.Cut(key, "/") { // remove the module's path
 		d, ok = all[key]
@@ -101,32 +102,11 @@ func (all structs) find(name ast.Expr, file *ast.File, dir string) (d declaratio
 // promoted returns the JSON keys that a struct has through the structs that it embeds.
 func (all structs) promoted(d declaration) (keys []string) {
 	for _, field := range d.Fields.List {
-		if embedded, ok := all.find(field.Type, d.file, d.dir); ok && field.Names == nil && field.Tag == nil {
+		if embedded, ok := all.find(field.Type, d.file); ok && field.Names == nil && field.Tag == nil {
 			keys = slices.Concat(keys, keysOf(embedded.StructType, "json"), all.promoted(embedded))
 		}
 	}
 	return keys
-}
-
-// aliasFormats lists the fields of structs under their exported aliases.
-func aliasFormats(files map[string][]*ast.File, all structs) (lines []string) {
-	for dir, inDir := range files {
-		for _, file := range inDir {
-			for n := range ast.Preorder(file) {
-				spec, ok := n.(*ast.TypeSpec)
-				if !ok || !spec.Name.IsExported() || !spec.Assign.IsValid() || isInternal(dir) {
-					continue
-				}
-				to, ok := all.find(spec.Type, file, dir)
-				for i := 0; ok && i < len(encodings); i++ {
-					for _, key := range keysOf(to.StructType, encodings[i]) {
-						lines = append(lines, encodings[i]+" "+dir+"."+spec.Name.Name+": "+key)
-					}
-				}
-			}
-		}
-	}
-	return lines
 }
 
 // importedAs returns the path of the package that a file knows by this name.
@@ -139,34 +119,43 @@ func importedAs(file *ast.File, name string) string {
 	return ""
 }
 
-var encodings = []string{"json", "yaml"}
+// fieldLines lists the fields of a struct under an exported name, which may be an alias.
+func fieldLines(name string, s *ast.StructType) (lines []string) {
+	for _, encoding := range []string{"json", "yaml"} {
+		for _, key := range keysOf(s, encoding) {
+			lines = append(lines, encoding+" "+name+": "+key)
+		}
+	}
+	return lines
+}
 
-func formatsOf(file *ast.File, dir string, all structs) (lines []string) {
-	tree, _, _ := strings.Cut(dir, "/")
-	if strings.HasPrefix(dir, "harness/fleet/ssh") {
+func formatsOf(file sourceFile, all structs) (lines []string) {
+	tree, _, _ := strings.Cut(file.dir, "/")
+	if strings.HasPrefix(file.dir, "harness/fleet/ssh") {
 		tree = "cmd" // where the releases list the hosts file
 	}
 	exported := map[ast.Expr]string{}
-	ast.Inspect(file, func(n ast.Node) bool {
+	ast.Inspect(file.File, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.TypeSpec:
-			if n.Name.IsExported() && !isInternal(dir) {
-				exported[n.Type] = dir + "." + n.Name.Name
+			if n.Name.IsExported() && !isInternal(file.dir) {
+				exported[n.Type] = file.dir + "." + n.Name.Name
+				if aliased, ok := all.find(n.Type, file); ok && n.Assign.IsValid() {
+					lines = append(lines, fieldLines(exported[n.Type], aliased.StructType)...)
+				}
 			}
 		case *ast.StructType:
-			for _, encoding := range encodings {
-				keys := keysOf(n, encoding)
-				if name, ok := exported[n]; ok {
-					for _, key := range keys {
-						lines = append(lines, encoding+" "+name+": "+key)
-					}
-				} else if len(keys) > 0 {
-					if encoding == "json" {
-						keys = slices.Concat(keys, all.promoted(declaration{n, file, dir}))
-						keys = slices.Compact(slices.Sorted(slices.Values(keys)))
-					}
-					lines = append(lines, encoding+" "+tree+": "+strings.Join(keys, " "))
-				}
+			if name, ok := exported[n]; ok {
+				lines = append(lines, fieldLines(name, n)...)
+				break
+			}
+			if keys := keysOf(n, "json"); len(keys) > 0 {
+				keys = slices.Concat(keys, all.promoted(declaration{n, file}))
+				slices.Sort(keys)
+				lines = append(lines, "json "+tree+": "+strings.Join(slices.Compact(keys), " "))
+			}
+			if keys := keysOf(n, "yaml"); len(keys) > 0 {
+				lines = append(lines, "yaml "+tree+": "+strings.Join(keys, " "))
 			}
 		case *ast.CallExpr:
 			if pattern, ok := routeOf(n); ok {
