@@ -19,7 +19,6 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
-	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
@@ -206,19 +205,10 @@ func (a app) refreshIndex(ctx context.Context, dir string) error {
 
 // refresh computes the result of the suite or search in a directory again, unless it has none or is still running.
 func (a app) refresh(ctx context.Context, dir string) error {
-	if !record.Exists(dir) {
-		return nil
-	}
-	d, err := record.Open(ctx, a.system(), dir)
-	if errors.Is(err, dirlock.ErrHeld) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	if d.Result().Started.IsZero() && !d.Record().Merged {
-		return nil // the files may be another program's
-	}
-	return search.Refresh(ctx, d)
+	return record.IfIdle(ctx, a.system(), dir, func(d *record.Dir) error {
+		if d.Result().Started.IsZero() && !d.Record().Merged {
+			return nil // the files may be another program's
+		}
+		return search.Refresh(ctx, d)
+	})
 }

@@ -75,6 +75,22 @@ func Open(ctx context.Context, sys System, path string) (*Dir, error) {
 	return d, nil
 }
 
+// IfIdle opens the directory of a job for use. It does nothing if the directory has no job, or if that still runs.
+func IfIdle(ctx context.Context, sys System, path string, use func(*Dir) error) error {
+	if !Exists(path) {
+		return nil
+	}
+	d, err := Open(ctx, sys, path)
+	if errors.Is(err, dirlock.ErrHeld) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	return use(d)
+}
+
 // Close unlocks the directory.
 func (d *Dir) Close() error { return d.unlock() }
 
@@ -100,7 +116,7 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 	job := &next.Jobs[0]
 	carried := dirsOf(next.Jobs)
 	earlier := dirsOf(d.record.Jobs)
-	names, listErr := subdirs(d.Path)
+	names, listErr := Subdirs(d.Path)
 	for _, name := range names {
 		switch {
 		case carried[name]:

@@ -77,7 +77,7 @@ func read(dir string) (r Record, whole bool, err error) {
 		r.importSuite(shown)
 		r.Reported = r.Reported && !damaged
 		if r.Reported && r.Has(Search) { // it has kept runs that it does not count
-			r.Jobs[0].Earlier, err = subdirs(dir)
+			r.Jobs[0].Earlier, err = Subdirs(dir)
 		}
 		return r, r.Reported, err
 	case len(r.Jobs) == 0:
@@ -122,8 +122,8 @@ func (r *Record) review(ctx context.Context, sys System, dir string, p Plan, a A
 	return a
 }
 
-// subdirs returns the names of the directories in a job's.
-func subdirs(dir string) (names []string, err error) {
+// Subdirs returns the names of the subdirectories of dir that may be runs.
+func Subdirs(dir string) (names []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		// The link to the newest run becomes a second copy of that run if an archiver follows links.
@@ -139,7 +139,7 @@ const unplannedClass = "unrecorded runs"
 
 // adoptRuns adds attempts for the runs that the record does not know.
 func (r *Record) adoptRuns(ctx context.Context, sys System, dir string) {
-	names, err := subdirs(dir)
+	names, err := Subdirs(dir)
 	if err != nil {
 		r.Problems = append(r.Problems, Damage(dir, err))
 	}
@@ -178,7 +178,7 @@ func (r *Record) warnOfForeignRuns(dir string) {
 		return
 	}
 	known := dirsOf(r.Jobs)
-	names, _ := subdirs(dir) // only a warning depends on them
+	names, _ := Subdirs(dir) // only a warning depends on them
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return known[name] }) {
 		if results, err := readResults(filepath.Join(dir, name)); err == nil && len(results.violations()) > 0 {
 			r.warn("the run in %s is invalid, but does not count, because another command made it", name)

@@ -133,7 +133,7 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, 
 	taken := map[string]bool{}
 	moves := make([]move, len(parts))
 	for i, p := range parts {
-		names, err := subdirs(p.Dir)
+		names, err := Subdirs(p.Dir)
 		if err != nil {
 			merged.Problems = append(merged.Problems, Damage(p.Dir, err))
 		}

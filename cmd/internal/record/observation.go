@@ -47,6 +47,3 @@ func newObservation(e evidence, seen *process) Observation {
 	}
 	return o
 }
-
-// Subdirs returns the names of the subdirectories of dir that may be runs.
-func Subdirs(dir string) ([]string, error) { return subdirs(dir) }

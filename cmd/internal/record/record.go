@@ -246,11 +246,10 @@ func Damage(path string, err error) reports.Outcome {
 	return o
 }
 
-// add appends an attempt, and returns it with its number.
-func (j *Job) add(a Attempt) Attempt {
+// add numbers and appends an attempt.
+func (j *Job) add(a Attempt) {
 	a.Number = j.nextNumber()
 	j.Attempts = append(j.Attempts, a)
-	return a
 }
 
 func (j *Job) nextNumber() int {

@@ -133,24 +133,15 @@ func emptyLedger(r record.Record) *ledger.Ledger {
 // Abandon notes in the directory of an earlier search that another could not begin, so that the old result does not
 // pass for a new one. It leaves other directories alone, and those that are in use.
 func Abandon(ctx context.Context, sys record.System, out string, cause error) error {
-	if !record.Exists(out) {
-		return nil
-	}
-	d, err := record.Open(ctx, sys, out)
-	if errors.Is(err, dirlock.ErrHeld) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	if !d.Record().Has(record.Search) || d.Record().Has(record.Suite) {
-		return nil
-	}
+	return record.IfIdle(ctx, sys, out, func(d *record.Dir) error {
+		if !d.Record().Has(record.Search) || d.Record().Has(record.Suite) {
+			return nil
+		}
 
-	cause = fmt.Errorf("it could not begin, so all other results here are those of an earlier search: %w", cause)
-	name := "search at " + time.Now().UTC().Format(time.DateTime)
-	return errors.Join(d.AddProblem(record.Problem(name, cause)), Refresh(ctx, d))
+		cause = fmt.Errorf("it could not begin, so all other results here are those of an earlier search: %w", cause)
+		name := "search at " + time.Now().UTC().Format(time.DateTime)
+		return errors.Join(d.AddProblem(record.Problem(name, cause)), Refresh(ctx, d))
+	})
 }
 
 // command returns a command that begins the same search.
