@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -136,17 +135,15 @@ func (r Remote) call(ctx context.Context, method, path, line string) (string, er
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}}
 	defer transport.CloseIdleConnections()
-	target := url.URL{Scheme: "http", Host: "sunder", Path: path}
-	request, err := http.NewRequestWithContext(ctx, method, target.String(), strings.NewReader(line))
+	request, err := http.NewRequestWithContext(ctx, method, "http://sunder"+path, strings.NewReader(line))
 	if err != nil {
 		return "", err
 	}
 	response, err := (&http.Client{Transport: transport}).Do(request)
-	var dial *net.OpError
-	switch {
-	case errors.As(err, &dial) && dial.Op == "dial":
+	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
 		return "", fmt.Errorf("%s: %w", r.Dir, ErrNotUp)
-	case err != nil:
+	}
+	if err != nil {
 		return "", err
 	}
 	defer response.Body.Close()

@@ -48,14 +48,6 @@ func (p Printer) Summary(s Summary) {
 	for _, r := range listed {
 		width, statusWidth = max(width, len(r.Name())), max(statusWidth, len(s.status(r)))
 	}
-	paragraph := func(rows []Row) {
-		for _, r := range rows {
-			p.Item(fmt.Sprintf("%-*s ", width, r.Name), r.Text)
-		}
-		if len(rows) > 0 {
-			fmt.Fprintln(p)
-		}
-	}
 	results := func(thresholds bool) {
 		for _, r := range listed {
 			if (r.Checker == "threshold") == thresholds {
@@ -70,7 +62,13 @@ func (p Printer) Summary(s Summary) {
 		fmt.Fprintln(p)
 	}
 	results(true)
-	paragraph(slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked()))
+	rows := slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked())
+	for _, r := range rows {
+		p.Item(fmt.Sprintf("%-*s ", width, r.Name), r.Text)
+	}
+	if len(rows) > 0 {
+		fmt.Fprintln(p)
+	}
 	results(false)
 	if plain != nil {
 		p.Item(fmt.Sprintf("%-*s %-*s ", width, "others", statusWidth, checking.Valid),
@@ -263,23 +261,21 @@ func (p Printer) timelines(s Summary) {
 
 // findings lists the distinct findings by signature, and the known bugs that affect the verdict.
 func (p Printer) findings(s Summary) {
-	var rows []Row
+	listed := map[string]bool{}
 	for _, r := range s.Results {
 		for _, f := range r.Findings {
-			row := Row{"finding: ", f.Signature}
+			text := f.Signature
 			if f.Repeats > 0 {
-				row.Text += fmt.Sprintf(" (%d times)", f.Repeats+1)
+				text += fmt.Sprintf(" (%d times)", f.Repeats+1)
 			}
-			if !slices.Contains(rows, row) {
-				rows = append(rows, row)
+			if !listed[text] {
+				listed[text] = true
+				p.Item("finding: ", text)
 			}
 		}
 	}
 	for _, bug := range s.run().KnownBugs() {
-		rows = append(rows, Row{"known bug: ", strings.TrimSuffix(bug.Label+": "+bug.Text, ": ")})
-	}
-	for _, r := range rows {
-		p.Item(r.Name, r.Text)
+		p.Item("known bug: ", strings.TrimSuffix(bug.Label+": "+bug.Text, ": "))
 	}
 }
 

@@ -236,14 +236,11 @@ func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s scorerecord.
 // onePerServer returns the first run of each server. A profile has at most two: one with the planted bugs, and one
 // without.
 func onePerServer(cells []scoring.Cell) (first []scoring.Cell) {
-	type server struct {
-		profile string
-		bugs    bool
-	}
-	seen := map[server]bool{}
 	for _, c := range cells {
-		if needed := (server{c.Profile, c.Bug != ""}); !seen[needed] {
-			seen[needed] = true
+		sameServer := func(other scoring.Cell) bool {
+			return other.Profile == c.Profile && (other.Bug == "") == (c.Bug == "")
+		}
+		if !slices.ContainsFunc(first, sameServer) {
 			first = append(first, c)
 		}
 	}

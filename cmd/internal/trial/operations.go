@@ -90,16 +90,6 @@ func (t *Trial) writeAnywhere(ctx context.Context, kind capability.Name, w *writ
 	return first
 }
 
-// tryOperations reports whether all operations work.
-func (t *Trial) tryOperations(ctx context.Context) bool {
-	for _, kind := range t.kinds() {
-		if !t.tryKind(ctx, kind) {
-			return false
-		}
-	}
-	return true
-}
-
 // tryKind reports whether the operations on one kind of data work.
 func (t *Trial) tryKind(ctx context.Context, kind capability.Name) bool {
 	works := true

@@ -97,9 +97,11 @@ func (t *Trial) try(ctx context.Context) error {
 	}
 	t.Report(Step{What: "start", Understood: "all members are ready"})
 	t.tryStatuses(ctx)
-	if !t.tryOperations(ctx) {
-		t.Report(Step{What: "faults", Understood: "not tried, because the operations do not work", Skipped: true})
-		return nil
+	for _, kind := range t.kinds() {
+		if !t.tryKind(ctx, kind) {
+			t.Report(Step{What: "faults", Understood: "not tried, because the operations do not work", Skipped: true})
+			return nil
+		}
 	}
 	return t.tryFaults(ctx)
 }
