@@ -49,14 +49,12 @@ func (s *state) compare(ctx context.Context) error {
 
 		s.say("building and trying the base %s for %s", s.Base.Name, strings.Join(signatures, ", "))
 		run, seeded, err := s.openRun(a.Dir, signatures[0])
-		trial := baseTrial{Answer: reproducer.Answer{Why: fmt.Sprint(err)}}
-		if err == nil {
-			trial = s.tryBase(ctx, run, run.Ways(seeded))
+		if err != nil {
+			err = s.remarkOnBase(signatures, reproducer.Answer{Why: err.Error()})
+		} else {
+			err = s.tryBase(ctx, run, run.Ways(seeded), signatures)
 		}
-		if trial.Verdict == reproducer.Reproduced { // it made too few tries to speak for the others
-			signatures = signatures[:1]
-		}
-		if err := s.remarkOnBase(signatures, trial); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -82,18 +80,12 @@ func (s *state) untried() (_ record.Attempt, signatures []string) {
 	return record.Attempt{}, nil
 }
 
-// A baseTrial is the answer of the base, or the error in recording its tries.
-type baseTrial struct {
-	reproducer.Answer
-	err error
-}
-
-// tryBase tries some ways to show the finding of a run with the server of the base.
-func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reproducer.Reproducer) (t baseTrial) {
+// tryBase tries some ways to show the first of a run's findings with the server of the base, and records the answer.
+func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reproducer.Reproducer, sought []string) error {
 	if err := errors.Join(s.Base.Prepare(ctx), os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755)); err != nil {
-		t.Why = err.Error()
-		return t
+		return s.remarkOnBase(sought, reproducer.Answer{Why: err.Error()})
 	}
+
 	tester := s.Shrinker.Tester
 	tester.Exact = true // the base excuses only the signatures that it shows
 	tester.Pin = append(slices.Clip(s.Base.Pin), reproducer.WholeLoad)
@@ -103,22 +95,26 @@ func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reprodu
 	if rate := ways[0].Rate; rate.Hits > 0 {
 		most = min(rate.Needed(), 2*baseTries)
 	}
-	if t.Answer, t.err = tester.Repeat(ctx, ways, most, nil); ctx.Err() != nil {
-		t = baseTrial{Answer: reproducer.Answer{Why: "the search was interrupted"}}
+
+	answer, err := tester.Repeat(ctx, ways, most, nil)
+	switch {
+	case ctx.Err() != nil:
+		answer = reproducer.Answer{Why: "the search was interrupted"}
+	case err != nil:
+		return err
 	}
-	return t
+	return s.remarkOnBase(sought, answer)
 }
 
 // remarkOnBase records what the base has shown of some findings.
-func (s *state) remarkOnBase(signatures []string, t baseTrial) error {
+func (s *state) remarkOnBase(signatures []string, t reproducer.Answer) error {
 	text := fmt.Sprintf("The base %s did not show it in %s.", s.Base.Name, prose.Count(t.Clean, "run"))
 	switch {
-	case t.err != nil:
-		return t.err
 	case t.Verdict == reproducer.NotReproduced:
 		text = fmt.Sprintf("The base %s had %s.", s.Base.Name, t.Why)
 	case t.Verdict == reproducer.Reproduced:
 		text = fmt.Sprintf("The base %s showed it only with faults that the search avoids.", s.Base.Name)
+		signatures = signatures[:1] // it made too few tries to speak for the others
 	case t.Clean == 0:
 		text = fmt.Sprintf("The base %s could not be tested: %.2000s.", s.Base.Name, t.Why)
 	}

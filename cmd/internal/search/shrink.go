@@ -100,7 +100,7 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) er
 	if remark.Hits == 0 || s.Base == nil {
 		return nil
 	}
-	return s.remarkOnBase([]string{p.signature}, s.tryBase(ctx, run, []reproducer.Reproducer{result.Reproducer}))
+	return s.tryBase(ctx, run, []reproducer.Reproducer{result.Reproducer}, []string{p.signature})
 }
 
 // hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a
