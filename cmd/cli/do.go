@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -11,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -76,28 +74,20 @@ func down(cmd *cobra.Command, dir string) error {
 	if _, err := remote.Do(cmd.Context(), "down"); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	if err := awaitShutdown(cmd.Context(), remote); err != nil {
-		return err
+
+	isDown := func() bool {
+		_, err := remote.State(cmd.Context())
+		return errors.Is(err, byhand.ErrNotUp)
 	}
+	if !wait.Until(cmd.Context(), 100*time.Millisecond, isDown) {
+		return cmd.Context().Err()
+	}
+
 	summary, err := reports.ReadSummary(dir)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n%s\n", summary.Verdict, console.OneLine(summary.Why),
 		filepath.Join(dir, reports.HTMLFile))
-	if summary.Verdict != checking.Valid {
-		return verdictError(summary.Verdict)
-	}
-	return nil
-}
-
-// awaitShutdown waits until the cluster has shut down.
-func awaitShutdown(ctx context.Context, r byhand.Remote) error {
-	if !wait.Until(ctx, 100*time.Millisecond, func() bool {
-		_, err := r.State(ctx)
-		return errors.Is(err, byhand.ErrNotUp)
-	}) {
-		return ctx.Err()
-	}
-	return nil
+	return verdictError(summary.Verdict)
 }
