@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
@@ -105,7 +106,7 @@ func overlap(a, b string) bool {
 func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights {
 	f.accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
 	f.accept.WarnOfConditions(cmd.ErrOrStderr())
-	nights := record.Nights{Tickets: f.accept.Tickets(), OfSuite: f.ofSuite}
+	nights := record.Nights{Tickets: f.accept.Tickets(), OfSuite: f.ofSuite, BuiltIn: slices.Sorted(maps.Keys(a.Targets))}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}
 		options.Waiting = func() { fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the job that uses %s\n", f.dir) }

@@ -29,8 +29,9 @@ type Memory interface {
 type Nights struct {
 	Memory  Memory
 	Tickets []tracking.Ticket
-	// OfSuite is that of [Background].
+	// OfSuite and BuiltIn are those of [Background].
 	OfSuite bool
+	BuiltIn []string
 }
 
 // A Dir is the locked directory of a job. Once the job has started, its methods may be called concurrently.
@@ -138,6 +139,7 @@ func (d *Dir) recall(r Record) (b Background) {
 		b = d.Nights.Memory.Recall(d.Path, r.night())
 	}
 	b.Tickets = d.Nights.Tickets
+	b.BuiltIn = d.Nights.BuiltIn
 	b.OfSuite = d.Nights.OfSuite
 	return b
 }

@@ -42,6 +42,8 @@ func (t Ticket) lacksFix(server string) bool {
 // Known is what a job knows before its first run.
 type Known struct {
 	Tickets []Ticket `json:"tickets,omitempty"`
+	// BuiltIn names the targets of the catalogue, which other jobs with the same tickets may test.
+	BuiltIn []string `json:"built_in,omitempty"`
 	// Rows are those of earlier nights.
 	Rows Rows `json:"findings,omitempty"`
 }
@@ -134,7 +136,7 @@ func (k *Known) Inherit(rows Rows) {
 // Doubts returns a warning for each ticket that may cover more or less than it seems to. tested has the job's targets.
 func (k Known) Doubts(rows Rows, tested []string) (warnings []string) {
 	for _, t := range k.Tickets {
-		known := tested
+		known := slices.Concat(tested, k.BuiltIn)
 		var covered []string
 		for _, r := range slices.Concat(k.Rows, rows) {
 			known = distinct(known, []string{r.Target})
