@@ -291,6 +291,7 @@ func vetoFinalReads(h *history.History, outage checking.Reason) (checking.Reason
 	type call struct{ node, f, key string }
 	const whichever = "any member"
 	done := make(map[call]int) // successes of each attempted call
+	lastError := make(map[call]string)
 	written := make(map[string]bool)
 	var order []call
 	anyMember := notes.Last != nil && notes.Last.AnyMember
@@ -316,6 +317,7 @@ func vetoFinalReads(h *history.History, outage checking.Reason) (checking.Reason
 			n = 0
 		}
 		done[one] = n
+		lastError[one] = cmp.Or(c.Err(), lastError[one])
 	}
 	nodes := notes.MembersAt(final.From)
 	if notes.Last != nil && len(notes.Last.By) > 0 {
@@ -350,13 +352,15 @@ func vetoFinalReads(h *history.History, outage checking.Reason) (checking.Reason
 			case !tried:
 				untried = cmp.Or(untried,
 					fmt.Sprintf("at the end, %s of %s was not tried at %s", prose.Quote(c.f), prose.Key(c.key), node))
-			case n == 0 && (anyMember || notes.Last != nil && len(notes.Last.By) > 0):
-				return outage, fmt.Sprintf("at the end, %s of %s never succeeded at %s",
-					prose.Quote(c.f), prose.Key(c.key), node)
 			case n == 0:
-				return outage, fmt.Sprintf("at the end, %s of %s never succeeded at %s: every member must answer or "+
-					"forward the final reads, unless its target file says serves: leader",
-					prose.Quote(c.f), prose.Key(c.key), node)
+				why := fmt.Sprintf("at the end, %s of %s never succeeded at %s", prose.Quote(c.f), prose.Key(c.key), node)
+				if everyMember := !anyMember && (notes.Last == nil || len(notes.Last.By) == 0); everyMember {
+					why += ": every member must answer or forward the final reads, unless its target file says serves: leader"
+				}
+				if err := lastError[call{node, c.f, c.key}]; err != "" {
+					why += "; its last error was " + prose.Quote(err)
+				}
+				return outage, why
 			case n < asked[c]:
 				return outage, fmt.Sprintf("at the end, %s of %s succeeded only %s at %s, instead of %s", prose.Quote(c.f),
 					prose.Key(c.key), prose.Times(n), node, prose.Times(asked[c]))

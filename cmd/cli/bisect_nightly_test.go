@@ -16,12 +16,14 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
-// The commits of the store in testdata/cached, from 1. The next commit repairs those that do not build or crash. Git
+// The commits of the store in testdata/cached, from 1. The next commit repairs those that do not build, crash or
+// have another bug. Git
 // begins in the middle, and cannot name the guilty commit without trying its parent.
 const (
 	commits      = 16
 	brokenCommit = 8
 	crashCommit  = 9
+	staleCommit  = 10
 	guiltyCommit = 12
 )
 
@@ -37,6 +39,8 @@ func storeAt(t *testing.T, commit int) string {
 		replace("s.cache.invalidate(key)", "s.cache.forget(key)")
 	case commit == crashCommit:
 		replace("s.cache.invalidate(key)", `go func() { panic("no cache") }()`)
+	case commit == staleCommit: // another bug of the same checker, which needs no fault
+		replace("s.cache.invalidate(key)", "")
 	case commit >= guiltyCommit: // only a restart shows that
 		replace("flush(*data)", "must(os.RemoveAll(*data))\n\tmust(os.Mkdir(*data, 0o755))\n\tflush(*data)")
 	}
@@ -75,8 +79,8 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 	r, err := reproducer.Read(file)
 	require.NoError(t, err)
 	require.NotNil(t, r.Schedule, "the bug needs a fault")
-	r.Flags["time-limit"] = "6s" // the first round shows this bug, so the others only delay each clean try
-	require.NoError(t, r.Write(file))
+	r.Flags["time-limit"] = "6s"      // the first round shows this bug, so the others only delay each clean try
+	require.NoError(t, r.Write(file)) // its rate is then measured at the bad commit
 
 	git("bisect", "start", "HEAD", fmt.Sprint("HEAD~", commits-1))
 	said := git("bisect", "run", self, "repeat", file, "--bisect", "-o", filepath.Join(out, "bisect"))
@@ -85,7 +89,7 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 	for verdict, commit := range map[string]int{"first bad commit": guiltyCommit, "good": guiltyCommit - 1} {
 		require.Regexp(t, fmt.Sprintf(`(?m)^# %s: \[\w+\] revision %d$`, verdict, commit), log)
 	}
-	for _, commit := range []int{brokenCommit, crashCommit} {
+	for _, commit := range []int{brokenCommit, crashCommit, staleCommit} {
 		require.Regexp(t, fmt.Sprintf(`(?m)^# skip: \[\w+\] revision %d$`, commit), log)
 	}
 	require.Contains(t, said, "s.cache.forget undefined")

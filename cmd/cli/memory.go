@@ -182,7 +182,10 @@ func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run rep
 		delete(options, "schedule")
 	}
 	if options["fleet"] == spec.FleetAuto {
-		options["fleet"] = cmp.Or(stored.Fleet, spec.FleetAuto)
+		options["fleet"] = cmp.Or(stored.Rate.Fleet, stored.Fleet, spec.FleetAuto)
+	}
+	if measured := stored.Rate.Fleet; measured != "" && options["fleet"] != measured {
+		return run, fmt.Errorf("the rate of its reproducer holds only on the fleet %s", measured)
 	}
 
 	run.Reproducer = reproducer.Reproducer{Finding: e.Signature, Schedule: stored.Schedule}.With(a.changed(options))
@@ -218,7 +221,7 @@ func (a app) planWithSeed(e tracking.Example, seed string, tonight []string) (*s
 	}
 	_ = targetset.Close(p.Test.Target) // idle connections
 	if p.Mode != nil {
-		return nil, errAttached
+		return nil, reproducer.ErrAttached
 	}
 	return p, nil
 }

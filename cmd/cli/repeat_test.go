@@ -33,10 +33,10 @@ func TestRepeat(t *testing.T) {
 		code          int
 		says          string
 	}{
-		"reproduced":     {calm, "--bisect", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
+		"reproduced":     {calm, "", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
 		"not reproduced": {calm, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
 		"too few tries":  {calm, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
-		"an idle step":   {idle, "--target raft --tries 1 --bisect", skipCommit, "acted in 0 of 1 round"},
+		"an idle step":   {idle, "--target raft --tries 1", child.Unknown, "acted in 0 of 1 round"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -50,6 +50,43 @@ func TestRepeat(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The file says that its own server always shows the bug, but that server does not have it.
+func TestAnEditedFileDoesNotKeepItsRate(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	stdout := requireExit(t, child.Invalid, "repeat", writeFile(t, "r.yaml", uncheckedCAS+"nemesis: none"), "--measure", "-o", out)
+	require.Contains(t, strings.Join(strings.Fields(stdout), " "), "in 5 of 5 tries")
+	measured := string(storedBytes(t, out, "reproducer.yaml"))
+
+	code, stdout, stderr := typed(t, "repeat", out, "--target", "raft", "--tries", "1", "-o", t.TempDir())
+	require.Equal(t, child.Unknown, code)
+	require.Contains(t, stdout, "5 are needed")
+	require.NotContains(t, stderr, "Measuring")
+
+	edited := writeFile(t, "r.yaml", strings.Replace(measured, "keys: 1", "keys: 1\n  mix: read=50,write=50", 1))
+	code, stdout, _ = typed(t, "repeat", edited, "--target", "raft", "--tries", "1", "-o", t.TempDir())
+	require.Equal(t, child.Unknown, code)
+	require.Contains(t, strings.Join(strings.Fields(stdout), " "), "the reproducer does not work here")
+}
+
+func TestANamedServerStartsNoProgramOfTheReproducer(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	program, marker := filepath.Join(dir, "theirs"), filepath.Join(dir, "started")
+	writeProgram(t, program, []byte("#!/bin/sh\ntouch "+marker))
+	file := writeFile(t, "r.yaml", strings.Replace(uncheckedCAS, "bug: cas-unchecked", "program: "+program, 1)+"nemesis: none")
+
+	code, _, stderr := typed(t, "repeat", file, "--target", "raft", "--tries", "1", "-o", t.TempDir())
+	require.Equal(t, child.Unknown, code, stderr)
+	require.Contains(t, stderr, "which you have not named")
+	require.NoFileExists(t, marker)
+
+	suite := writeFile(t, "s.yaml", fmt.Sprintf("flags: {roam: true}\nruns: [{name: r, reproducer: %q}]", file))
+	_, _, stderr = typed(t, "suite", suite, "--list", "--time-limit", "500ms")
+	require.Contains(t, stderr, "The reproducer starts the program "+program)
+	require.Contains(t, stderr, "differs from its reproducer in --roam and --time-limit")
 }
 
 func TestRepeatKeepsTheUsersDirectory(t *testing.T) {
@@ -76,6 +113,12 @@ func TestRepeatRefusesBadInput(t *testing.T) {
 		{uncheckedCAS, "--fleet bogus", "bogus"},
 		{uncheckedCAS, "--source .", "cannot build raft from a working tree"},
 		{"finding: kv/stale-read\ntarget: etcd@v3.5.35,v3.6.16", "--source .", "the reproducer mixes versions"},
+		{uncheckedCAS, "--bisect", "--bisect needs a server that comes from the checkout"},
+		{uncheckedCAS, "--bisect --target raft", "--bisect needs a server that comes from the checkout"},
+		{"finding: log/panic\nflags: {client: 3}", "", "r.yaml:2:17: flags.client: sunder run has no flag --client"},
+		{"finding: log/panic\nfleet: ssh\nflags: {hosts: h.yaml}", "--target raft", "name your own hosts"},
+		{"finding: log/panic\ntarget: theirs.yaml", "--program mine", "could start any program"},
+		{uncheckedCAS + "schedule: {faults: [{at: 1s, fault: kill}]}", "", "fault cannot be this string"},
 		{uncheckedCAS, "--tries 0", "--tries must be at least 1"},
 		{uncheckedCAS, "--target etcd", "the reproducer is for raft"},
 		{uncheckedCAS, "--program=", "it is empty"},

@@ -144,6 +144,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	}
 
 	checkflags.WarnOfSuite(cmd.ErrOrStderr(), f.Checkers, s.Cells)
+	f.describeReproducers(cmd, s.Cells)
 	if f.list {
 		listTestCases(cmd.OutOrStdout(), s.Cells)
 		return nil

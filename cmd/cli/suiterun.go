@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -151,11 +152,39 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 
 // soughtBy returns the finding that a test case must rule out, if it is the regression test of a reproducer.
 func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
-	if c.Reproducer == "" || c.Expect != reports.ExpectValid {
+	if c.Read == nil || c.Expect != reports.ExpectValid {
 		return nil, nil
 	}
-	r, _ := reproducer.ReadStored(c.Reproducer) // it was read with the suite
-	return []string{r.Finding}, r.Conditions()
+	return []string{c.Read.Finding}, c.Read.Conditions()
+}
+
+// describeReproducers says what the reproducers of some test cases start, and warns of the test cases that may be weaker.
+func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell) {
+	described := map[string]bool{}
+	for _, c := range cells {
+		if c.Read == nil || described[c.Class()] {
+			continue
+		}
+		described[c.Class()] = true
+
+		run := reproducer.Flags(c.Flags).Merge(reproducer.Flags{"target": c.Target})
+		if c.Read.Workload != "" {
+			run["workload"] = c.Workload
+		}
+		if c.Read.Nemesis != "" {
+			run["nemesis"] = c.Nemesis
+		}
+		if starts := c.Read.With(run).Starts(); starts != nil && slices.Equal(starts, c.Read.Starts()) {
+			sayStarts(f.progress(cmd), *c.Read)
+		}
+
+		var warnings []string
+		if changed := c.Read.Changed(run); changed != nil {
+			warnings = append(warnings, fmt.Sprintf("it differs from its reproducer in %s, so it may miss %s",
+				prose.List(changed), c.Read.Finding))
+		}
+		console.Warn(cmd.ErrOrStderr(), c.Class(), warnings)
+	}
 }
 
 // checkEngine returns an error if all test cases need a container engine, and none answers.

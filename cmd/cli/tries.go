@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -30,8 +29,6 @@ import (
 )
 
 // This file connects package reproducer to the catalogue and to this machine.
-
-var errAttached = errors.New("stored faults are not injected into a cluster that sunder did not start")
 
 // openRun checks a user's run. It returns its finding, and the reproducer that repeats it from its seed.
 func (a app) openRun(cmd *cobra.Command, dir, finding string) (_ *reproducer.Run, r reproducer.Reproducer, err error) {

@@ -1,43 +1,79 @@
 package suite
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/reports"
 )
 
+// ReadReproducer reads a reproducer's file, or the one in a directory, and checks its finding and its flags.
+func (rules Rules) ReadReproducer(path string) (reproducer.Reproducer, error) {
+	r, err := reproducer.Read(path)
+	if err != nil {
+		return r, err
+	}
+	return r, r.Check(rules.Flag, func(finding string) error {
+		if !strings.Contains(finding, "/") { // a checker without signatures stands for its own
+			return rules.Expect(reports.ExpectInvalid + ":" + reports.Expectation(finding))
+		}
+		return rules.Expect("lacks:" + reports.Expectation(finding))
+	})
+}
+
 // addReproducer fills in the fields that an entry leaves to its reproducer, and returns its flags with the entry's own.
-func (e *entry) addReproducer(own map[string]string) (map[string]string, error) {
-	r, err := reproducer.Read(e.Reproducer)
+// common has those of the suite.
+func (e *entry) addReproducer(rules Rules, common, own reproducer.Flags) (map[string]string, error) {
+	file, err := rules.ReadReproducer(e.Reproducer)
 	if err != nil {
 		return nil, err
 	}
-	needsRace := slices.Contains(r.Needs, string(checking.RaceDetector)) && strings.Contains(r.Target, "+race")
-	for _, name := range e.Target {
-		if needsRace && !strings.Contains(name, "+race") {
-			return nil, fmt.Errorf("it needs the race detector, which %s lacks; add +race to its version", name)
+	e.read = &file
+	e.Reproducer = file.Path()
+
+	// The suite may name the server and its hosts, and add pairs. In all else, the reproducer goes first.
+	given := reproducer.Flags{}
+	for name, value := range common {
+		if runflag.Has(name, runflag.Program) || name == "hosts" || name == "attach" {
+			given[name] = value
+		} else if file.Flags[name] != "" {
+			given[name] = reproducer.Flags{name: value}.Merge(file.Flags)[name]
 		}
 	}
-	if e.Target != nil {
-		r = r.On(nil)
+	given = given.Merge(own)
+	if len(e.Fleet) > 0 {
+		given["fleet"] = e.Fleet[0]
 	}
 
-	e.Name = cmp.Or(e.Name, e.Reproducer)
-	flags := r.RunFlags(e.Reproducer)
-	e.keepsSeed = e.Seed == nil && flags["seed"] != ""
+	r, err := file.For(given)
+	needsRace := slices.Contains(file.Needs, string(checking.RaceDetector)) && strings.Contains(file.Target, "+race")
+	for _, target := range e.Target {
+		if needsRace && !strings.Contains(target, "+race") {
+			return nil, fmt.Errorf("it needs the race detector, which %s lacks; add +race to its version", target)
+		}
+		if r, err = file.For(given.Merge(reproducer.Flags{"target": target})); err != nil {
+			break
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	flags := r.RunFlags(e.Reproducer).Merge(own)
+	e.keepsSeed = e.Seed == nil && r.Seed != ""
 	for name, field := range map[string]*many{
 		"target": &e.Target, "fleet": &e.Fleet, "workload": &e.Workload, "nemesis": &e.Nemesis, "seed": &e.Seed,
 	} {
 		if *field == nil && flags[name] != "" {
 			*field = many{flags[name]}
 		}
-		delete(flags, name)
+		if _, misplaced := own[name]; !misplaced { // that is refused later
+			delete(flags, name)
+		}
 	}
-	maps.Copy(flags, own)
 	return flags, nil
 }

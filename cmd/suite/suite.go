@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -39,6 +40,8 @@ type Cell struct {
 	Entry string
 	// Reproducer is the path of its entry's reproducer, if that has one.
 	Reproducer string
+	// Read is the content of that file, or nil.
+	Read *reproducer.Reproducer
 	// KeepsSeed says that Seed is the reproducer's own. It may choose the faults, so a suite's --seed does not change it.
 	KeepsSeed bool
 
@@ -96,22 +99,7 @@ func (c Cell) Args() []string {
 const maxCells = 10_000
 
 // many is one value or a list of them.
-type many []string
-
-// UnmarshalYAML is called by [yamlfile.Document.Decode].
-func (m *many) UnmarshalYAML(unmarshal func(interface{}) error) error {
-	var list []string
-	if unmarshal(&list) == nil {
-		*m = list
-		return nil
-	}
-	var one string
-	if err := unmarshal(&one); err != nil {
-		return errors.New("a value or a list of values is required")
-	}
-	*m = many{one}
-	return nil
-}
+type many = runflag.Values
 
 // file is a list of runs for "sunder suite", at most 10,000. Paths in its entries and flags are relative to the working
 // directory.
@@ -138,9 +126,10 @@ type entry struct {
 	// Name identifies the entry's test cases in all outputs, even if its other fields change. The values of its lists
 	// are appended, as in "upgrade/kill seed 1". It must be unique. The default consists of the other fields.
 	Name string `yaml:"name"`
-	// Reproducer is the path of a reproducer, which the entry runs as a regression test. It supplies the fields and flags
-	// that the entry leaves out, and the entry's default name. With a target of the entry's own, it supplies no flag that
-	// names a server or a planted bug. A valid run is unknown if it could have missed the reproducer's finding.
+	// Reproducer is the path of a reproducer or its directory, which the entry runs as a regression test. It supplies the
+	// fields and flags that the entry leaves out, and the entry's default name; pairs are merged by their names. If the
+	// suite names a server, the reproducer supplies no flag that names one, nor a planted bug. A valid run is unknown if
+	// it could have missed the reproducer's finding, and a warning names the settings that differ from the reproducer's.
 	Reproducer string `yaml:"reproducer"`
 	// Target is the system to test, as for --target. The default is "raft".
 	Target many `yaml:"target"`
@@ -162,6 +151,7 @@ type entry struct {
 	Expect reports.Expectation `yaml:"expect"`
 
 	keepsSeed bool // see [Cell.KeepsSeed]
+	read      *reproducer.Reproducer
 }
 
 // Rules validate the parts of a suite: each flag, each test case, and each expectation.
@@ -198,7 +188,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		}
 		values := map[string]string{}
 		for _, flag := range slices.Sorted(maps.Keys(given)) {
-			value, err := flagValue(flag, given[flag])
+			value, err := given[flag].Join(flag)
 			if err == nil {
 				err = rules.Flag(flag, value)
 			}
@@ -227,14 +217,18 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		if err != nil {
 			return nil, err
 		}
-		if e.Reproducer != "" {
-			if own, err = e.addReproducer(own); err != nil {
-				return nil, wrong(path+".reproducer", err)
-			}
-			f.Runs[i].Name = e.Name // later entries must not take it
-		}
 		if err := e.checkName(f.Runs[:i]); err != nil {
 			return nil, wrong(path+".name", err)
+		}
+		if e.Reproducer != "" {
+			e.Name = cmp.Or(e.Name, e.Reproducer)
+			if err := e.checkUnique(f.Runs[:i]); err != nil {
+				return nil, wrong(path+".name", err)
+			}
+			f.Runs[i].Name = e.Name // later entries must not take it
+			if own, err = e.addReproducer(rules, common, own); err != nil {
+				return nil, wrong(path+".reproducer", err)
+			}
 		}
 		if f.Defaults != "" && e.Workload == nil {
 			e.Workload = many{asRun}
@@ -279,7 +273,12 @@ func (e entry) checkName(earlier []entry) error {
 		return nil
 	case !entryName.MatchString(e.Name):
 		return errors.New("a name must be one line of at most 100 characters, without spaces at its ends")
-	case slices.ContainsFunc(earlier, func(other entry) bool { return other.Name == e.Name }):
+	}
+	return e.checkUnique(earlier)
+}
+
+func (e entry) checkUnique(earlier []entry) error {
+	if slices.ContainsFunc(earlier, func(other entry) bool { return other.Name == e.Name }) {
 		return fmt.Errorf("an earlier entry is also named %q", e.Name)
 	}
 	return nil
@@ -351,7 +350,8 @@ func (e entry) cells(
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
 						cells = append(cells, Cell{
-							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, e.keepsSeed, varies,
+							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, e.read,
+							e.keepsSeed, varies,
 						})
 					}
 				}

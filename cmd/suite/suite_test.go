@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -104,7 +105,7 @@ func TestAnEntryRunsAReproducer(t *testing.T) {
 	const rest = " --nodes=3 --profile=fixed --schedule=r.yaml --time-limit="
 	for fields, want := range map[string]struct{ name, args string }{
 		"expect: invalid": {"r.yaml seed 7", "--target=raft --fleet=auto --workload=kv --seed=7 --bug=stale-read" + rest + "6s"},
-		"target: etcd":    {"r.yaml seed 7", "--target=etcd --fleet=auto --workload=kv --seed=7" + rest + "6s"},
+		"target: raft":    {"r.yaml seed 7", "--target=raft --fleet=auto --workload=kv --seed=7" + rest + "6s"},
 		"name: stale, target: raft, fleet: netns, seed: 2, flags: {time-limit: 1m}": {
 			"stale seed 2", "--target=raft --fleet=netns --workload=kv --seed=2" + rest + "1m",
 		},
@@ -117,6 +118,18 @@ func TestAnEntryRunsAReproducer(t *testing.T) {
 	}
 }
 
+func TestASuiteAddsPairsToThoseOfAReproducer(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), strings.Repeat("long", 30), "etcd@v3.7.5")
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+	const file = "finding: log/panic\ntarget: etcd@v3.7.5\nflags: {target-flag: [a=1, b=1], program: theirs}"
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "reproducer.yaml"), []byte(file), 0o644))
+
+	text := "flags: {target-flag: 'a=0,c=0', image: mine}\nruns: [{reproducer: " + dir + ", flags: {target-flag: b=2}}]"
+	s, err := Parse("s.yaml", []byte(text), anything)
+	require.NoError(t, err)
+	require.Equal(t, map[string]string{"profile": "fixed", "image": "mine", "target-flag": "c=0,a=1,b=2"}, s.Cells[0].Flags)
+}
+
 func TestMistakesWithReproducers(t *testing.T) {
 	const race = "finding: log/panic/warning-data-race\ntarget: etcd@v3.7.5+race\nneeds: [race-detector]"
 	t.Chdir(t.TempDir())
@@ -125,7 +138,12 @@ func TestMistakesWithReproducers(t *testing.T) {
 		{"target: raft", "{reproducer: r.yaml}", "s.yaml:1:21: r.yaml is not a reproducer"},
 		{staleRead + "fleat: local", "{reproducer: r.yaml}", `unknown field "fleat"`},
 		{staleRead + "rate: {hits: 6, tries: 5}", "{reproducer: r.yaml}", "6 of 5 tries is not a rate"},
-		{"finding: log/a\ntarget: mysql", "{reproducer: r.yaml}", `unknown target "mysql"`},
+		{"finding: log/panic\ntarget: mysql", "{reproducer: r.yaml}", `unknown target "mysql"`},
+		{"finding: linear/stale-raed", "{reproducer: r.yaml}", `r.yaml:1:10: finding: `},
+		{staleRead, "{reproducer: r.yaml, target: [raft, etcd]}", "the reproducer is for raft"},
+		{"finding: log/panic\nflags: {hosts: h.yaml}", "{reproducer: r.yaml}", "name your own hosts"},
+		{"finding: log/panic\nflags: {attach: a.yaml}", "{reproducer: r.yaml}", "a cluster that sunder did not start"},
+		{"finding: log/panic\ntarget: s.yaml", "{reproducer: r.yaml, flags: {program: mine}}", "could start any program"},
 		{race, "{reproducer: r.yaml, target: [etcd@v3.7.6+race, etcd]}", "needs the race detector, which etcd lacks"},
 		{staleRead, "{reproducer: r.yaml, nemesis: kill}", "a schedule replaces the nemesis"},
 		{staleRead, "{reproducer: r.yaml, expect: valid}", "a run with a planted bug is never valid"},

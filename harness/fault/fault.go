@@ -48,7 +48,7 @@ func Settings[T any](d Action) (settings T, err error) {
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&settings); err != nil {
-		return settings, fmt.Errorf("with %s: %w", text, err)
+		return settings, fmt.Errorf("with %.200s: %w", text, err)
 	}
 	return settings, nil
 }

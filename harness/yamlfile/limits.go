@@ -12,6 +12,14 @@ import (
 // MaxDepth is the limit on nesting, for readers of what a document embeds, such as scripts.
 const MaxDepth = limits.YAMLDepth
 
+// AliasBytes returns how much the document grows if each alias is replaced by its value, for readers that need a lower
+// limit than all files have.
+func (d *Document) AliasBytes() int {
+	e := &expansion{anchors: map[string]anchor{}, aliases: map[*ast.AliasNode]ast.Node{}}
+	ast.Walk(e, d.body)
+	return e.added
+}
+
 // nodeSize is the number of bytes that each node of an expanded document counts for, beside its text.
 const nodeSize = 16
 
@@ -98,6 +106,7 @@ type anchor struct {
 // expansion adds up the size of a document with its aliases replaced, without replacing them.
 type expansion struct {
 	size    int
+	added   int // by aliases
 	anchors map[string]anchor
 	aliases map[*ast.AliasNode]ast.Node
 	err     error
@@ -124,6 +133,7 @@ func (e *expansion) Visit(n ast.Node) ast.Visitor {
 			e.err = errorAt(n, "aliases expand to more than the limit of %d MiB", limits.YAMLExpandedBytes>>20)
 		default:
 			e.size += a.size
+			e.added += a.size
 			e.aliases[n] = a.value
 		}
 		return nil

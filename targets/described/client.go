@@ -1,6 +1,7 @@
 package described
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -147,7 +148,7 @@ func (c *Client) get(ctx context.Context, path string) ([]byte, error) {
 	}
 	code, body, err := c.do(ctx, http.MethodGet, path, "", headers)
 	if err == nil && code != http.StatusOK {
-		err = fmt.Errorf("%s is answered with %d", path, code)
+		err = fmt.Errorf("%s is answered with %d: %.200q", path, code, bytes.TrimSpace(body))
 	}
 	return body, err
 }

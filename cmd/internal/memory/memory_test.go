@@ -219,7 +219,7 @@ func (n *nightly) requireReproducer(t tracking.Row) {
 	dir := filepath.Join(n.path, evidenceOf(t.Sources[0].Example))
 	r, err := reproducer.Read(filepath.Join(dir, reproducer.File))
 	require.NoError(n, err)
-	require.Equal(n, reproducer.Rate{Hits: 5, Tries: 5}, r.Rate)
+	require.Equal(n, "5 of 5 tries", r.Rate.String())
 	require.FileExists(n, filepath.Join(dir, bugreport.File))
 	require.Contains(n, n.page(), "sunder repeat "+dir)
 }

@@ -2,6 +2,7 @@ package reproducer
 
 import (
 	"encoding/csv"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 )
 
 // Flags are flags of 'sunder run', without their dashes.
@@ -22,6 +24,30 @@ func (f Flags) Args() (args []string) {
 		args = append(args, "--"+name+"="+f[name])
 	}
 	return args
+}
+
+// UnmarshalYAML is called by [yamlfile.Document.Decode].
+func (f *Flags) UnmarshalYAML(decode func(any) error) error {
+	var given map[string]runflag.Values
+	if err := decode(&given); err != nil {
+		return err
+	}
+	if len(given) > maxFlags {
+		return fmt.Errorf("there may be at most %d flags", maxFlags)
+	}
+
+	*f = Flags{}
+	for name, values := range given {
+		if values == nil { // an empty value
+			values = runflag.Values{""}
+		}
+		value, err := values.Join(name)
+		if err != nil {
+			return err
+		}
+		(*f)[name] = value
+	}
+	return nil
 }
 
 // MarshalYAML writes the values as words.
@@ -111,7 +137,7 @@ func (f Flags) Optional() (all []string) {
 func (f Flags) locate(dir string) Flags {
 	top, _ := filepath.Abs(dir) // without a working directory, no path is found
 	for _, name := range runflag.With(runflag.Path) {
-		isBuiltIn := name == "target" && !strings.ContainsAny(f[name], "./")
+		isBuiltIn := name == "target" && !targetset.IsFile(f[name])
 		if f[name] == "" || isBuiltIn {
 			continue
 		}

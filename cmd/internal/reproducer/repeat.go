@@ -3,52 +3,14 @@ package reproducer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"sort"
+	"math"
 
 	"github.com/sunder-dev/sunder/harness/prose"
 )
 
-const (
-	// mostLuck is the greatest probability with which the tries that rule out a finding miss it by chance.
-	mostLuck = 0.05
-	// LeastClean allows for a bug that depends on the machine's state, which a rate does not show.
-	LeastClean = 5
-	mostClean  = 100_000
-	// MostInconclusive tries in a row end the attempt to rule out a finding.
-	MostInconclusive = 3
-	// freshTries measure a rate.
-	freshTries = 5
-)
-
-// Luck returns the chance that some tries are all clean although nothing has changed.
-//
-// This is Fisher's exact test. If nothing has changed, the hits are equally likely to lie anywhere among the earlier
-// and the clean tries. The probability that all lie among the earlier ones is C(tries, hits) / C(tries+clean, hits).
-// Unlike the plain rate, that allows for how little a few hits say.
-func (r Rate) Luck(clean int) float64 {
-	p := 1.0
-	for n := r.Tries + 1; n <= r.Tries+clean; n++ {
-		p *= float64(n-r.Hits) / float64(n)
-	}
-	return p
-}
-
-// rulesOut reports whether some clean tries show that the finding is gone.
-func (r Rate) rulesOut(clean int) bool {
-	const rounding = 1e-9
-	return clean >= LeastClean && r.Luck(clean) <= mostLuck+rounding
-}
-
-// Needed returns how many clean tries rule out the finding. A single hit in 8 tries needs 152, and four need 8.
-func (r Rate) Needed() int {
-	enough := LeastClean // Luck takes a step for each clean try, so the search starts low
-	for enough < mostClean && !r.rulesOut(enough) {
-		enough *= 2
-	}
-	return sort.Search(min(enough, mostClean), r.rulesOut)
-}
+// MostInconclusive tries in a row end the attempt to rule out a finding.
+const MostInconclusive = 3
 
 // A Verdict says whether a server has a bug.
 type Verdict string
@@ -67,6 +29,8 @@ type Answer struct {
 	Why string
 	// Dir is the run that has reproduced the finding, or the last inconclusive one if that has a report.
 	Dir string
+	// Hit is the try that has reproduced it.
+	Hit Try
 	// Clean counts the tries that could have shown it, and Luck is the chance that they have all missed it.
 	Clean int
 	Luck  float64
@@ -76,9 +40,10 @@ func (a Answer) String() string { return string(a.Verdict) + ": " + a.Why }
 
 // Repeat tries some ways to show one finding in turn, until it knows the answer or has made the most tries.
 //
-// If they have no rate, measure is called after the first try of each. It may be nil, and may return no hits.
+// If they have no rate for the fleet on which they run, measure is called with that fleet once each way has had a try.
+// It may be nil, and may return no hits.
 func (t *Tester) Repeat(
-	ctx context.Context, ways []Reproducer, most int, measure func() (Rate, error),
+	ctx context.Context, ways []Reproducer, most int, measure func(fleet string) (Rate, error),
 ) (a Answer, err error) {
 	rate := ways[0].Rate
 	a.Verdict = CannotTell
@@ -90,7 +55,7 @@ func (t *Tester) Repeat(
 		r.Rate = rate
 		try, err := t.Try(ctx, r)
 		if try.Hit != "" {
-			return Answer{Verdict: Reproduced, Why: fmt.Sprintf("try %d %s", n, try), Dir: try.Dir}, nil
+			return Answer{Verdict: Reproduced, Why: fmt.Sprintf("try %d %s", n, try), Dir: try.Dir, Hit: try}, nil
 		}
 		if err != nil {
 			return a, err
@@ -105,7 +70,9 @@ func (t *Tester) Repeat(
 		if n <= len(ways) || try.Blind == "" {
 			blind[way] = try.Blind
 		}
-		if try.Refused && n == 1 || inconclusive == MostInconclusive {
+		mayGoOn := inconclusive < MostInconclusive || t.Persistent && try.Judged && n < most
+		if try.Refused && n == 1 || !mayGoOn {
+			a.Verdict = CannotTell
 			a.Why = try.Blind
 			if try.Judged && t.KeepInconclusive {
 				a.Dir = try.Dir
@@ -113,14 +80,19 @@ func (t *Tester) Repeat(
 			return a, nil
 		}
 
-		if rate.Tries == 0 && measure != nil && n == len(ways) {
-			if rate, err = measure(); err != nil {
+		if try.Judged && rate.Fleet != "" && rate.Fleet != try.fleet {
+			rate = Rate{}
+		}
+		if rate.Tries == 0 && measure != nil && n >= len(ways) && try.Judged {
+			if rate, err = measure(try.fleet); err != nil {
 				return a, err
 			}
+			measure = nil
 		}
+
 		a.conclude(rate, try)
-		hopeless := rate.Hits == 0 && a.Clean >= LeastClean && !t.Persistent
-		if a.Verdict == NotReproduced || hopeless {
+		hopeless := rate.Hits == 0 && a.Clean >= LeastClean
+		if (a.Verdict == NotReproduced || hopeless) && !t.Persistent {
 			break
 		}
 	}
@@ -139,31 +111,29 @@ func (a *Answer) conclude(rate Rate, last Try) {
 	switch {
 	case a.Clean == 0:
 		a.Why = last.Blind
+	case rate.Tries == 0:
+		a.Why = clean + ", but it is not known how often these steps and settings show the bug on this fleet; " +
+			"measure that with 'sunder repeat --measure' on a server that has the bug"
 	case rate.Hits == 0:
-		a.Why = clean + ", but it is not known how often it shows where the bug is; 'sunder shrink' raises and measures that"
+		a.Why = fmt.Sprintf("%s, but the reproducer does not work here: on its own server, it had hits in %s", clean, rate)
 	case !rate.rulesOut(a.Clean):
 		a.Why = fmt.Sprintf("%s, but %d are needed after hits in %s", clean, rate.Needed(), rate)
 	default:
 		a.Verdict = NotReproduced
-		a.Why = fmt.Sprintf("%s, against hits in %s; the chance that this is luck is %.2g %%", clean, rate, 100*a.Luck)
+		a.Why = fmt.Sprintf("%s, against hits in %s; the chance that this is luck is %.2g %%. They rule out only rates "+
+			"above %.0f %% of the tries, and more tries rule out lower ones",
+			clean, rate, 100*a.Luck, math.Ceil(100*highestRate(a.Clean)))
 	}
 }
 
-// Measure makes fresh tries of some ways to show one finding, in turn. It returns their rate, and the last hit.
-//
-// A try that ctx cuts short counts as a miss. Misses take longer than hits, so leaving it out would raise the rate.
-func (t *Tester) Measure(ctx context.Context, ways []Reproducer) (rate Rate, hit Try, err error) {
-	for rate.Tries < freshTries && err == nil && ctx.Err() == nil {
-		var try Try
-		try, err = t.Try(ctx, ways[rate.Tries%len(ways)])
-		rate.Tries++
-		t.say("fresh try %d: %s", rate.Tries, try)
-		if try.Hit != "" {
-			rate.Hits++
-			rate.Avoided = try.avoided
-			err = errors.Join(err, t.release(hit))
-			hit = try
-		}
+// Control makes one try without the faults of a reproducer. If that is a hit too, the server has a bug that needs no
+// faults, which is probably another one. A reproducer without faults needs no such try.
+func (t *Tester) Control(ctx context.Context, r Reproducer) (Try, error) {
+	if r.Nemesis == "none" {
+		return Try{}, nil
 	}
-	return rate, hit, cmp.Or(err, ctx.Err())
+	r.Schedule = nil
+	try, err := t.Try(ctx, r.With(r.Settings().without(faultFlags...).with("nemesis", "none")))
+	t.say("try without faults: %s", try)
+	return try, err
 }

@@ -15,13 +15,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/goccy/go-yaml"
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/fault"
-	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -33,6 +33,7 @@ const Version = 1
 
 // A Reproducer says how to show a finding again. "sunder shrink" writes it, and "sunder repeat" and suites run it.
 // A relative path in it is looked for in the working directory, and then in the file's directory and those above it.
+// Its aliases may expand to 1 MiB, and a step may be nested 20 deep.
 type Reproducer struct {
 	// Version is the version of the format, 1. A file may leave it out.
 	Version int `yaml:"version"`
@@ -48,20 +49,24 @@ type Reproducer struct {
 	Nemesis  string `yaml:"nemesis,omitempty"`
 	Seed     Word   `yaml:"seed,omitempty"`
 	// Flags are other flags of "sunder run", without their dashes. No setting is randomized. A value that may be secret
-	// is written as "${SUNDER_SECRET_NAME}", and read from that environment variable.
+	// is written as "${SUNDER_SECRET_NAME}", and read from that environment variable. A list repeats a flag. There may be
+	// 200 flags, of up to 64 KiB each. "hosts" and "attach" are never used.
 	Flags Flags `yaml:"flags,omitempty"`
 	// Schedule has the steps, in place of a nemesis. It must not be empty.
 	Schedule *Schedule `yaml:"schedule,omitempty"`
 	// Needs lists what the steps and the settings need of a fleet and a build. With "race-detector", other versions
 	// are built with it too.
 	Needs []string `yaml:"needs,omitempty,flow"`
-	// Rate is what fresh tries have shown. Remove it after an edit, and "sunder repeat" measures it when it needs it.
+	// Rate is what fresh tries have shown. "sunder repeat" measures it again after an edit, if it needs it.
 	Rate Rate `yaml:"rate,omitempty,flow"`
 	// Necessary lists the parts without which the finding did not show reliably.
 	Necessary []string `yaml:"necessary,omitempty"`
 
 	// secrets has the placeholders of the values that are never written.
 	secrets map[string]string
+	// path is the file that was read, and wrap adds the position of one of its fields to an error.
+	path string
+	wrap func(field string, err error) error
 }
 
 // A Schedule has the fields of a schedule file.
@@ -89,72 +94,48 @@ func (s *Step) UnmarshalYAML(decode func(any) error) (err error) {
 	if err := decode(&object); err != nil {
 		return err
 	}
+	if object, err = plain(object, maxStepDepth); err != nil {
+		return err
+	}
 	s.object, err = json.Marshal(object)
 	return err
 }
 
-// MarshalYAML writes the step on one line.
+// plain returns a decoded value whose fractions have no exponents, with which YAML would take them for strings.
+func plain(value any, depth int) (_ any, err error) {
+	if depth == 0 {
+		return nil, fmt.Errorf("a step may be nested at most %d deep", maxStepDepth)
+	}
+	switch value := value.(type) {
+	case float64:
+		return json.Number(strconv.FormatFloat(value, 'f', -1, 64)), nil
+	case []any:
+		for i := 0; i < len(value) && err == nil; i++ {
+			value[i], err = plain(value[i], depth-1)
+		}
+	case map[string]any:
+		for key := range value {
+			if value[key], err = plain(value[key], depth-1); err != nil {
+				break
+			}
+		}
+	}
+	return value, err
+}
+
+// MarshalYAML writes the step on one line. An object that was read is written as its JSON, which changes no value.
 func (s Step) MarshalYAML() ([]byte, error) {
-	if s.object == nil {
+	switch {
+	case s.object == nil:
 		return yaml.Marshal(s.sentence)
+	case s.comment == "":
+		return s.object, nil
 	}
 	var fields yaml.MapSlice
 	if err := yaml.UnmarshalWithOptions(s.object, &fields, yaml.UseOrderedMap()); err != nil {
 		return nil, err
 	}
 	return yaml.MarshalWithOptions(fields, yaml.Flow(true))
-}
-
-// A Rate says how often a reproducer has shown its finding, in tries that played no part in choosing it.
-type Rate struct {
-	Hits  int `yaml:"hits"`  // the tries that showed it
-	Tries int `yaml:"tries"` // all tries
-	// Avoided names the known bugs whose triggers those tries left out, and that therefore are not needed.
-	Avoided []string `yaml:"avoided,omitempty"`
-}
-
-func (r Rate) String() string { return fmt.Sprintf("%d of %d tries", r.Hits, r.Tries) }
-
-// Read reads a user's file. It fills in the secrets, and finds the paths.
-func Read(path string) (Reproducer, error) {
-	r, err := ReadStored(path)
-	if err != nil {
-		return r, err
-	}
-	if err := r.fillSecrets(); err != nil {
-		return r, fmt.Errorf("%s: %w", path, err)
-	}
-	return r.With(r.Settings().locate(filepath.Dir(path))), nil
-}
-
-// ReadStored reads a file as data: it consults neither the environment nor other files.
-func ReadStored(path string) (r Reproducer, _ error) {
-	doc, err := yamlfile.Load(path, &r)
-	if err != nil {
-		return r, err
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {
-		if r.fields()[name] != nil || runflag.Has(name, runflag.NotStored) {
-			return r, doc.Wrap("flags."+name, errors.New("a reproducer cannot have this among its flags"))
-		}
-		if _, err := runflag.SplitPairs(r.Flags[name]); err != nil && runflag.Has(name, runflag.Pairs) {
-			return r, doc.Wrap("flags."+name, err)
-		}
-	}
-
-	switch scheduleLine, _ := doc.Locate("schedule"); {
-	case r.Version > Version:
-		return r, doc.Wrap("version", fmt.Errorf("this sunder reads only version %d", Version))
-	case r.Finding == "":
-		return r, fmt.Errorf("%s is not a reproducer: it names no finding", path)
-	case r.Schedule == nil && scheduleLine > 0:
-		return r, doc.Wrap("schedule", errors.New("it has no steps; for a run without faults, write nemesis: none"))
-	case r.Schedule != nil && r.Nemesis != "":
-		return r, doc.Wrap("nemesis", errors.New("a schedule replaces the nemesis; remove one of them"))
-	case r.Rate.Hits < 0 || r.Rate.Hits > r.Rate.Tries:
-		return r, doc.Wrap("rate", fmt.Errorf("%s is not a rate", r.Rate))
-	}
-	return r, nil
 }
 
 // WithDraft passes the arguments of a try to use, while a temporary file has the reproducer.
@@ -260,13 +241,6 @@ func (r Reproducer) With(settings Flags) Reproducer {
 	return r
 }
 
-// On returns the reproducer for another server, which flags of the kind [runflag.Program] name.
-func (r Reproducer) On(server Flags) Reproducer {
-	settings := r.Settings().without(runflag.With(runflag.Program)...)
-	maps.Copy(settings, server)
-	return r.With(settings)
-}
-
 // RunFlags returns the flags of a run of the reproducer in this file.
 func (r Reproducer) RunFlags(path string) Flags {
 	all := r.Settings()
@@ -275,9 +249,4 @@ func (r Reproducer) RunFlags(path string) Flags {
 		all["schedule"] = path
 	}
 	return all
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }

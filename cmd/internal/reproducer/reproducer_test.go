@@ -33,7 +33,7 @@ schedule:
   every: 3s
   faults:
     - at 1s kill leader for 500ms
-    - {at: 2s, fault: {deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}], family: move-leader}, for: 10ms}
+    - {"at": "2s", "fault": {"deeds": [{"deed": "move-leader", "nodes": ["n1"], "with": {"to": "n2"}}], "family": "move-leader"}, "for": "10ms"}
 needs: [node.kill]
 rate: {hits: 4, tries: 5}
 necessary:

@@ -199,12 +199,12 @@ func (s *shrinking) finalLoad() time.Duration {
 // they get less of the budget.
 func (s *shrinking) measureAt() time.Time {
 	hit := s.tallyOf(s.best).hit
-	load, most := freshTries*s.finalLoad(), s.Budget*3/4
+	load, most := FreshTries*s.finalLoad(), s.Budget*3/4
 	if hit.cut { // one of them may miss
-		load = min(load, freshTries*2*s.meanTime()+s.finalLoad())
+		load = min(load, FreshTries*2*s.meanTime()+s.finalLoad())
 		most = s.Budget / 2
 	}
-	return s.deadline.Add(-min(load+freshTries*(hit.took-hit.load), most))
+	return s.deadline.Add(-min(load+FreshTries*(hit.took-hit.load), most))
 }
 
 // result returns the best candidate, without a rate.
@@ -227,7 +227,7 @@ func (s *shrinking) result() Result {
 }
 
 func (s *shrinking) measure(ctx context.Context, r *Result) error {
-	rate, hit, err := s.Measure(ctx, []Reproducer{r.Reproducer})
+	rate, hit, err := s.Measure(ctx, []Reproducer{r.Reproducer}, FreshTries, FreshTries)
 	r.Made += rate.Tries
 	if hit.Hit != "" {
 		r.Hit = hit

@@ -37,7 +37,7 @@ type Tester struct {
 	Exact bool
 	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.
 	KeepInconclusive bool
-	// Persistent goes on repeating even if no number of clean tries could rule out the finding.
+	// Persistent makes all tries that it may, unless one is a hit or they cannot be judged.
 	Persistent bool
 	// Say, if set, receives a line for each try.
 	Say func(format string, args ...any)
@@ -59,6 +59,7 @@ type Try struct {
 	cut        bool
 	avoided    []string
 	needs      []string
+	fleet      string
 	// found has the signatures of all its violations.
 	found []string
 }
@@ -151,6 +152,9 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
 	s := end.Summary
 	verdict, agrees := end.Says()
+	if s != nil {
+		try.fleet = s.Fleet
+	}
 	if s != nil && s.Had != nil {
 		try.load = s.Had.Load
 		try.cut = s.Had.FailedFast

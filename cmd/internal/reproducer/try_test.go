@@ -131,7 +131,7 @@ func TestCleanTriesOfOneWayDoNotSpeakForAnother(t *testing.T) {
 	replay := &Schedule{Faults: []Step{{sentence: "at 1s kill n1 for 1s"}}}
 	ways := []Reproducer{{Finding: finding}, {Finding: finding, Schedule: replay}}
 	tester := Tester{Runner: runner}
-	answer, err := tester.Repeat(t.Context(), ways, 30, func() (Rate, error) { return Rate{Hits: 3, Tries: 5}, nil })
+	answer, err := tester.Repeat(t.Context(), ways, 30, func(string) (Rate, error) { return Rate{Hits: 3, Tries: 5}, nil })
 	require.NoError(t, err)
 	require.Equal(t, "cannot tell: step 1 acted in 0 of 9 rounds", answer.String())
 }
@@ -172,7 +172,7 @@ func TestAnotherFindingIsKeptButDoesNotCount(t *testing.T) {
 	runner := inTurn(t, invalid("log/panic/x"))
 	tester := Tester{Runner: runner}
 	measured := 0
-	answer, err := tester.Repeat(t.Context(), []Reproducer{{Finding: finding}}, 20, func() (Rate, error) {
+	answer, err := tester.Repeat(t.Context(), []Reproducer{{Finding: finding}}, 20, func(string) (Rate, error) {
 		measured++
 		return Rate{Hits: 5, Tries: 5}, nil
 	})
@@ -197,8 +197,8 @@ func TestNotReproducedIsWrongNoMoreOftenThanItSays(t *testing.T) {
 		hit := func() bool { return random.IntN(100) < percent }
 		var claims []float64
 		for range experiments {
-			rate := Rate{Tries: freshTries}
-			for range freshTries {
+			rate := Rate{Tries: FreshTries}
+			for range FreshTries {
 				if hit() {
 					rate.Hits++
 				}
@@ -281,7 +281,8 @@ func TestShrinkKeepsWhatIsNecessary(t *testing.T) {
 	r, _, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
 	require.NoError(t, err)
 
-	require.Equal(t, Rate{Hits: 5, Tries: 5}, r.Rate)
+	require.Equal(t, "5 of 5 tries", r.Rate.String())
+	require.True(t, r.IsMeasured())
 	require.Equal(t, Flags{"nodes": "3", "workload": "kv", "target-flag": "b=2", "bug": "x"},
 		r.Settings().without("time-limit"))
 	require.Equal(t, []string{
@@ -297,7 +298,8 @@ func TestShrinkKeepsItsBudget(t *testing.T) {
 	r, took, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
 	require.NoError(t, err)
 	require.LessOrEqual(t, took, s.Budget)
-	require.Equal(t, Rate{Hits: 5, Tries: 5}, r.Rate)
+	require.Equal(t, "5 of 5 tries", r.Rate.String())
+	require.True(t, r.IsMeasured())
 	require.Contains(t, r.Doubtful, "--tls")
 
 	r, took, err = shrinkInBubble(t, s, time.Hour, func(Flags, []string) time.Duration { return 0 })

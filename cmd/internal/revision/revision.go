@@ -16,6 +16,12 @@ import (
 // and its file system monitor.
 var readOnly = []string{"-c", "core.splitIndex=false", "-c", "core.hooksPath=" + os.DevNull, "-c", "core.fsmonitor="}
 
+// Top returns the top directory of the working tree that contains dir, or "" if there is none.
+func Top(ctx context.Context, dir string) string {
+	out, _ := exec.CommandContext(ctx, "git", "-C", dir, "rev-parse", "--show-toplevel").Output() // empty after an error
+	return strings.TrimSuffix(string(out), "\n")
+}
+
 // Export writes the files of a revision below scratch, an absolute path. dir is any directory of the working tree, and
 // the result is the same directory in the copy. Submodules stay empty.
 func Export(ctx context.Context, dir, revision, scratch string) (string, error) {

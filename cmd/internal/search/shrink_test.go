@@ -36,14 +36,15 @@ func TestAllOutputsNameTheReproducer(t *testing.T) {
 		command := result.Outcomes[1].Command
 		r := reproducerIn(t, out, command)
 		require.Equal(t, "log/a", r.Finding)
-		require.Equal(t, reproducer.Rate{Hits: 5, Tries: 5}, r.Rate)
+		require.Equal(t, "5 of 5 tries", r.Rate.String())
+		require.True(t, r.IsMeasured(), "its rate survives writing and reading")
 		require.Contains(t, read(t, out, record.SearchPageFile), command)
 
 		l, err := ledger.Read(out)
 		require.NoError(t, err)
 		replay := l.Findings["log/a"].Replay
 		require.Equal(t, command, replay.Command)
-		require.Equal(t, reproducer.Rate{Hits: replay.Reproduced, Tries: replay.Tries}, r.Rate)
+		require.Equal(t, reproducer.Rate{Hits: replay.Reproduced, Tries: replay.Tries, Of: r.Rate.Of}, r.Rate)
 		require.Equal(t, "raft", replay.Server)
 		require.FileExists(t, replay.Files[0])
 	}

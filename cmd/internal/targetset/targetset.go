@@ -21,9 +21,11 @@ type Set struct {
 }
 
 // IsFile reports whether a value of --target is a target file: its path, or the name of a built-in one.
-func (s Set) IsFile(value string) bool {
-	return s.Describe != nil &&
-		(slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(value)) || strings.HasPrefix(value, ExamplePrefix))
+func (s Set) IsFile(value string) bool { return s.Describe != nil && IsFile(value) }
+
+// IsFile is [Set.IsFile] for a set that reads target files.
+func IsFile(value string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(value)) || strings.HasPrefix(value, ExamplePrefix)
 }
 
 // Find resolves a value of --target: a name with optional versions, such as "etcd@v3.6.5", or the path of a

@@ -1,0 +1,111 @@
+package reproducer
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
+)
+
+// A file may come from a stranger, so these limits add to those of package yamlfile. The reference states them.
+const (
+	maxAliasBytes = 1 << 20
+	maxFlags      = 200
+	maxFlagBytes  = 64 << 10
+	maxStepDepth  = 20
+)
+
+// Read reads a user's file, or the one in a directory. It fills in the secrets, and finds the paths.
+func Read(path string) (Reproducer, error) {
+	if inside := filepath.Join(path, File); exists(inside) {
+		path = inside
+	}
+	r, err := ReadStored(path)
+	if err != nil {
+		return r, err
+	}
+	if err := r.fillSecrets(); err != nil {
+		return r, fmt.Errorf("%s: %w", path, err)
+	}
+	return r.With(r.Settings().locate(filepath.Dir(path))), nil
+}
+
+// ReadStored reads a file as data: it consults neither the environment nor other files.
+func ReadStored(path string) (r Reproducer, _ error) {
+	text, err := yamlfile.Read(path)
+	if err != nil {
+		return r, err
+	}
+	doc, err := yamlfile.Parse(path, text)
+	if err != nil {
+		return r, err
+	}
+	if doc.AliasBytes() > maxAliasBytes {
+		return r, fmt.Errorf("%s: the aliases of a reproducer may expand to at most %d MiB", path, maxAliasBytes>>20)
+	}
+	if err := doc.Decode(&r); err != nil {
+		return r, err
+	}
+
+	r.path = path
+	r.wrap = doc.Wrap
+	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {
+		if err := r.checkFlag(name); err != nil {
+			return r, doc.Wrap("flags."+name, err)
+		}
+	}
+
+	switch scheduleLine, _ := doc.Locate("schedule"); {
+	case r.Version > Version:
+		return r, doc.Wrap("version", fmt.Errorf("this sunder reads only version %d", Version))
+	case r.Finding == "":
+		return r, fmt.Errorf("%s is not a reproducer: it names no finding", path)
+	case r.Schedule == nil && scheduleLine > 0:
+		return r, doc.Wrap("schedule", errors.New("it has no steps; for a run without faults, write nemesis: none"))
+	case r.Schedule != nil && r.Nemesis != "":
+		return r, doc.Wrap("nemesis", errors.New("a schedule replaces the nemesis; remove one of them"))
+	case r.Rate.Hits < 0 || r.Rate.Hits > r.Rate.Tries:
+		return r, doc.Wrap("rate", fmt.Errorf("%s is not a rate", r.Rate))
+	}
+	return r, nil
+}
+
+func (r Reproducer) checkFlag(name string) error {
+	switch {
+	case r.fields()[name] != nil || runflag.Has(name, runflag.NotStored):
+		return errors.New("a reproducer cannot have this among its flags")
+	case len(r.Flags[name]) > maxFlagBytes:
+		return fmt.Errorf("a value may have at most %d KiB", maxFlagBytes>>10)
+	case runflag.Has(name, runflag.Pairs):
+		_, err := runflag.SplitPairs(r.Flags[name])
+		return err
+	}
+	return nil
+}
+
+// Path returns the file from which the reproducer was read, or "".
+func (r Reproducer) Path() string { return r.path }
+
+// Check returns the first mistake that a catalogue finds in a file, with its line. It skips the flags that name a
+// server or its hosts, because the user may replace those.
+func (r Reproducer) Check(flag func(name, value string) error, finding func(string) error) error {
+	if err := finding(r.Finding); err != nil {
+		return r.wrap("finding", err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Flags.without(append(serverFlags, hostFlags...)...))) {
+		if err := flag(name, r.Flags[name]); err != nil {
+			return r.wrap("flags."+name, err)
+		}
+	}
+	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
