@@ -179,6 +179,9 @@ func setHolds(
 	ctx, cancel := context.WithTimeout(ctx, pointWait)
 	defer cancel()
 	points, err := node.Failpoints(ctx)
+	if err == nil {
+		err = requireStatements(points, s.Caught[n.Name()]...)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", n.Name(), err)
 	}
@@ -195,9 +198,9 @@ func setHolds(
 			trap.After[p.Name] = time.Duration(r.IntN(2)) * pointWait / 4
 		}
 		if caught := s.Caught[n.Name()]; i < len(caught) {
-			prefer(trap.After, caught[i])
+			prefer(trap.After, renamed(points, caught[i])...)
 		} else {
-			prefer(trap.After, s.Prefer.sample(r)...)
+			prefer(trap.After, renamed(points, s.Prefer.sample(r)...)...)
 		}
 		wait, err := setLasting(ctx, holding, node, trap)
 		if err != nil {

@@ -45,11 +45,14 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 	defer cancel()
 	defer context.AfterFunc(catching, release)()
 	points, err := awaitFailpoints(catching, n)
+	if err == nil {
+		err = requireStatements(points, s.Caught[name]...)
+	}
 	if err != nil {
 		in.DidNot("did_not_stand", err.Error())
 		return err
 	}
-	trap := trapAt(s, s.Caught[name])
+	trap := trapAt(s, renamed(points, s.Caught[name]...))
 	if len(trap.wanted) == 0 {
 		trap = c.choose(points, s, patience)
 	}

@@ -41,6 +41,7 @@ const forever = time.Hour
 func (c *pointChooser) choose(points []failpoint.Point, s freezeSettings, patience time.Duration) placedTrap {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.tried.Rename(newNames(points))
 	r := rand.New(rand.NewPCG(s.Draw, 0))
 	points = slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
 		return s.Fail && !p.CanFail || s.Outside != "" && strings.HasPrefix(p.Name, s.Outside+".")
@@ -161,6 +162,7 @@ func guess(r *rand.Rand, points []failpoint.Point, s freezeSettings) (names []st
 
 // among returns the failpoints that have one of some names.
 func among(points []failpoint.Point, names []string) []failpoint.Point {
+	names = renamed(points, names...)
 	return slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool { return !slices.Contains(names, p.Name) })
 }
 

@@ -14,6 +14,8 @@ type pointSources struct {
 	mu     sync.Mutex
 	listed map[string][]failpoint.Point // by node
 	caught map[string]map[string]string // by node and failpoint
+	// numbered has their numbered names, by failpoint.
+	numbered map[string]string
 }
 
 // learn takes the failpoints of a node.
@@ -23,6 +25,7 @@ func (s *pointSources) learn(node string, points []failpoint.Point) {
 	if s.listed == nil {
 		s.listed = map[string][]failpoint.Point{}
 		s.caught = map[string]map[string]string{}
+		s.numbered = map[string]string{}
 	}
 	s.listed[node] = points
 }
@@ -39,12 +42,18 @@ func (s *pointSources) add(node string, names ...string) {
 			s.caught[node] = map[string]string{}
 		}
 		s.caught[node][p.Name] = p.Source
+		if p.Numbered != "" {
+			s.numbered[p.Name] = p.Numbered
+		}
 	}
 }
 
-// record adds their files and lines to the evidence.
+// record adds their files, lines and numbered names to the evidence.
 func (s *pointSources) record(in *fault.Injection) {
 	if len(s.caught) > 0 {
 		in.Saw("failpoint_sources", s.caught)
+	}
+	if len(s.numbered) > 0 {
+		in.Saw("failpoint_numbers", s.numbered)
 	}
 }

@@ -125,9 +125,10 @@ func (t *trapper) record() error {
 }
 
 // settleForKill downgrades a fault that caught no node to a plain kill. It returns missed instead if the fault named a
-// failpoint, or if failpoints are unsupported.
+// failpoint, if its statement is gone, or if failpoints are unsupported.
 func (t *trapper) settleForKill(missed error) error {
-	if missed == nil || t.Point != "" || errors.Is(missed, capability.ErrUnsupported) {
+	impossible := errors.Is(missed, errNoStatement) || errors.Is(missed, capability.ErrUnsupported)
+	if missed == nil || t.Point != "" || impossible {
 		return missed
 	}
 	t.in.CameTo("the nodes were killed before they had reached a failpoint")
@@ -149,6 +150,9 @@ func (t *trapper) await(ctx context.Context, n node.Node) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	points, err := node.Failpoints(ctx)
+	if err == nil {
+		err = requireStatements(points, t.Point, t.Caught[n.Name()])
+	}
 	if err != nil {
 		return "", err
 	}
@@ -159,8 +163,8 @@ func (t *trapper) await(ctx context.Context, n node.Node) (string, error) {
 		return "", err
 	}
 	if caught := t.Caught[n.Name()]; caught != "" {
-		prefer(trap.After, caught)
-	} else if t.Point == "" && prefer(trap.After, t.Prefer.sample(r)...) {
+		prefer(trap.After, renamed(points, caught)...)
+	} else if t.Point == "" && prefer(trap.After, renamed(points, t.Prefer.sample(r)...)...) {
 		trap.InsideFor = 0
 	}
 	awaitHit, err := node.SetTrap(ctx, trap)
@@ -199,8 +203,9 @@ func (t *trapper) choose(r *rand.Rand, points []failpoint.Point) (map[string]tim
 		return rareFirst(r, points), nil
 	case t.Point == "":
 		return widening(r, points), nil
-	case slices.ContainsFunc(points, func(p failpoint.Point) bool { return p.Name == t.Point }):
-		return map[string]time.Duration{t.Point: 0}, nil
+	}
+	if named := among(points, []string{t.Point}); len(named) > 0 {
+		return map[string]time.Duration{named[0].Name: 0}, nil
 	}
 	var known []string
 	for _, p := range points {

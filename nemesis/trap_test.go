@@ -61,6 +61,25 @@ func TestNamedFailpointsMustExist(t *testing.T) {
 	require.EqualError(t, err, "the server has no failpoint with an error: unsupported")
 }
 
+func TestNamesOfStatements(t *testing.T) {
+	points := []failpoint.Point{{Name: "wal.Save~mu.Lock", Numbered: "wal.Save.1"}, {Name: "beforeSave"}}
+	for _, name := range []string{"wal.Save~mu.Lock", "wal.Save.1"} {
+		after, err := newTrapper(nil, nil, pointSettings{Point: name}, failpoint.Trap{}).choose(nil, points)
+		require.NoError(t, err)
+		require.Equal(t, map[string]time.Duration{"wal.Save~mu.Lock": 0}, after)
+	}
+	require.NoError(t, requireStatements(points, "", "wal.Save~mu.Lock", "wal.Save.7", "afterSave"))
+
+	gone := requireStatements(points, "wal.Save~f.Sync")
+	require.EqualError(t, gone,
+		`"wal.Save~f.Sync": the server has no failpoint at that statement; its function has wal.Save~mu.Lock`)
+	require.Equal(t, gone, new(trapper).settleForKill(gone), "a plain kill must not stand in for it")
+
+	tried := Tried{"compact": {"wal.Save.1": {"crash": 2}, "beforeSave": {"crash": 1}}}
+	tried.Rename(newNames(points))
+	require.Equal(t, Tried{"compact": {"wal.Save~mu.Lock": {"crash": 2}, "beforeSave": {"crash": 1}}}, tried)
+}
+
 func TestHalfOfRandomTrapsWaitForAnAppliedEntry(t *testing.T) {
 	r, inside := aRand(), map[string]int{}
 	for range 900 {

@@ -163,6 +163,18 @@ func (t Tried) Merge(other Tried) {
 	}
 }
 
+// Rename moves the counts of failpoints to their new names, such as from the numbered names of earlier releases.
+func (t Tried) Rename(newNames map[string]string) {
+	for during, points := range t {
+		for point, counts := range points {
+			if name, ok := newNames[point]; ok {
+				delete(points, point)
+				t.Merge(Tried{during: {name: counts}})
+			}
+		}
+	}
+}
+
 func (t Tried) clone() Tried {
 	c := Tried{}
 	c.Merge(t)

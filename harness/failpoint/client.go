@@ -32,7 +32,7 @@ func New(dial func(ctx context.Context) (net.Conn, error)) *Client {
 	}}}
 }
 
-// Points returns all failpoints of the process, sorted by name.
+// Points returns all failpoints of the process, sorted by their numbered names, or else by their names.
 func (c *Client) Points(ctx context.Context) (points []Point, err error) {
 	answer, err := c.ask(ctx, http.MethodGet, "/", nil)
 	if err == nil {

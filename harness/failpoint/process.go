@@ -21,7 +21,11 @@ const Env = "SUNDER_FAILPOINTS"
 
 // Point describes a failpoint of a process.
 type Point struct {
+	// Name is chosen by the server's authors, or generated from a function and a statement: "wal.WAL.Save~w.mu.Lock".
 	Name string `json:"name"`
+	// Numbered is another name of a generated failpoint, by its position in the function: "wal.WAL.Save.1". Earlier
+	// releases had only those. After an edit of the function, it may mean another statement.
+	Numbered string `json:"numbered,omitempty"`
 	// Source is its file and line, such as "go.etcd.io/bbolt/tx.go:230", if the program knows them.
 	Source string `json:"source,omitempty"`
 	// Rate is how often a second the process has passed it, on average since it started.
@@ -34,9 +38,16 @@ type Point struct {
 	Traced string `json:"traced,omitempty"`
 }
 
+func (p Point) oldestName() string {
+	if p.Numbered != "" {
+		return p.Numbered
+	}
+	return p.Name
+}
+
 // Trap catches the first goroutine that reaches any of some failpoints, and no other.
 type Trap struct {
-	// After has the failpoints by name, each with the time after which it begins to catch.
+	// After has the failpoints by either name, each with the time after which it begins to catch.
 	After map[string]time.Duration `json:"after_ns"`
 	// Inside is a word in lower case, or several with "|" between them. For the first InsideFor, the trap catches only
 	// a goroutine that has a function with such a word in its name on its stack. Many callers share a failpoint, so its
@@ -109,15 +120,20 @@ func (s *Site) Reach() (fail bool) {
 	if !s.process.armed.Load() {
 		return false
 	}
+	var name string // as the trap has it
 	t := s.process.take(func(t *setTrap) bool {
-		after, ok := t.After[s.point.Name]
+		name = s.point.Name
+		if _, ok := t.After[name]; !ok {
+			name = s.point.oldestName()
+		}
+		after, ok := t.After[name]
 		age := time.Since(t.since)
 		return ok && age >= after && (age >= t.InsideFor || t.filter.matchesCaller())
 	})
 	if t == nil {
 		return false
 	}
-	t.caught <- s.point.Name
+	t.caught <- name
 	<-t.told // an error may end the process at once
 	time.Sleep(t.Stall)
 	return t.Fail
@@ -184,7 +200,7 @@ func (p *Process) take(matches func(*setTrap) bool) *setTrap {
 	return t
 }
 
-// points returns all failpoints, sorted by name.
+// points returns all failpoints. Seeds choose from this list, so its order is that of earlier releases.
 func (p *Process) points() []Point {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -197,7 +213,7 @@ func (p *Process) points() []Point {
 			points[i].Traced = f.inside
 		}
 	}
-	slices.SortFunc(points, func(a, b Point) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(points, func(a, b Point) int { return strings.Compare(a.oldestName(), b.oldestName()) })
 	return points
 }
 

@@ -37,6 +37,8 @@ const (
 type Failpoints struct {
 	Passed []string `json:"passed"` // those that some member passed
 	Missed []string `json:"missed"` // the others
+	// Numbered has the name of each generated failpoint by its numbered name, which ledgers of earlier releases use.
+	Numbered map[string]string `json:"numbered,omitempty"`
 }
 
 // Upgrade is the state of a rolling upgrade or downgrade after the last heal.

@@ -119,8 +119,8 @@ func TestOnlyAChangeOfTheProgramCounts(t *testing.T) {
 		"app/cmd/runs/log":  {"text", false, nil},
 		"lib/unused/u.go":   {"package unused\nfunc f() { mu.Lock() }", false, nil},
 		"app/cmd/data/text": {"other", true, nil},
-		"lib/raft.go":       {library + "// changed", true, []string{"raft.Name.1"}},
-		"lib/new.go":        {"package raft\nfunc f() { mu.Lock() }", true, []string{"raft.f.1"}},
+		"lib/raft.go":       {library + "// changed", true, []string{"raft.Name~mu.Lock"}},
+		"lib/new.go":        {"package raft\nfunc f() { mu.Lock() }", true, []string{"raft.f~mu.Lock"}},
 	} {
 		r := recipeIn(workTreeWith(t, map[string]string{file: c.text}))
 		points, err := r.ChangedFailpoints(base.Checkout)

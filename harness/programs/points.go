@@ -51,9 +51,9 @@ import "` + hookModule + `"
 func init() {
 	process := Serve()
 	sites := map[string]*Site{}
-	for _, point := range []Point{
+	for key, point := range map[string]Point{
 %s	} {
-		sites[point.Name] = process.Add(point)
+		sites[key] = process.Add(point)
 	}
 	reach := func(name string) bool { return sites[name].Reach() }
 	hook.Handler.Store(&reach)
@@ -139,21 +139,25 @@ func (b *build) addPoints() error {
 	)
 }
 
-// pointTable returns the source that declares failpoints. Places with one name, as in two modules that each have a
+// pointTable returns the source that declares failpoints. Places with one key, as in two modules that each have a
 // package "internal/wal", are one failpoint.
 func pointTable(points []failpoint.Point) []byte {
-	byName := map[string]failpoint.Point{}
+	byKey := map[string]failpoint.Point{}
 	for _, p := range points {
-		if other, ok := byName[p.Name]; ok {
+		if other, ok := byKey[hookKey(p)]; ok {
+			if _, statement, _ := strings.Cut(p.Name, "~"); other.Name != p.Name {
+				p.Name = other.Name + "~or~" + statement
+			}
 			p.Source = other.Source + " or " + p.Source
 			p.CanFail = p.CanFail && other.CanFail
 		}
-		byName[p.Name] = p
+		byKey[hookKey(p)] = p
 	}
 	var rows strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		p := byName[name]
-		fmt.Fprintf(&rows, "\t\t{Name: %q, Source: %q, CanFail: %t, Wakes: %t},\n", p.Name, p.Source, p.CanFail, p.Wakes)
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		p := byKey[key]
+		fmt.Fprintf(&rows, "\t\t%q: {Name: %q, Numbered: %q, Source: %q, CanFail: %t, Wakes: %t},\n",
+			key, p.Name, p.Numbered, p.Source, p.CanFail, p.Wakes)
 	}
 	return fmt.Appendf(nil, tableSource, rows.String())
 }

@@ -1,7 +1,10 @@
 package programs
 
 import (
+	"fmt"
 	"go/parser"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -71,15 +74,58 @@ func open() {
 }
 `, text)
 	require.Equal(t, []failpoint.Point{
-		{Name: "wal.WAL.Save.1", Source: "m/wal.go:4"},
-		{Name: "wal.WAL.Save.2", Source: "m/wal.go:7"},
-		{Name: "wal.WAL.Save.3", Source: "m/wal.go:10"},
-		{Name: "wal.open.select.1", Source: "m/wal.go:16", Wakes: true},
-		{Name: "wal.open.1", Source: "m/wal.go:16"},
+		{Name: "wal.WAL.Save~w.mu.Lock", Numbered: "wal.WAL.Save.1", Source: "m/wal.go:4"},
+		{Name: "wal.WAL.Save~w.f.Sync", Numbered: "wal.WAL.Save.2", Source: "m/wal.go:7"},
+		{Name: "wal.WAL.Save~w.mu.RLock", Numbered: "wal.WAL.Save.3", Source: "m/wal.go:10"},
+		{Name: "wal.open~case.in", Numbered: "wal.open.select.1", Source: "m/wal.go:16", Wakes: true},
+		{Name: "wal.open~mu.Lock", Numbered: "wal.open.1", Source: "m/wal.go:16"},
 		{Name: "beforeSave", Source: "m/wal.go:6"},
 		{Name: "afterCase", Source: "m/wal.go:17"},
 		{Name: "afterOpen", Source: "m/wal.go:21", CanFail: true},
 	}, points)
+}
+
+// After an edit, a name means the statement on the line with the mark, or nothing.
+func TestANameFollowsItsStatementOrEnds(t *testing.T) {
+	const (
+		single = "mu.Lock() // mark\nread()"
+		read   = "mu.Lock() // mark\ndefer mu.Unlock()\nread()\n"
+		write  = "mu.Lock()\ndefer mu.Unlock()\nwrite()\n"
+		count  = "mu.Lock()\ndefer mu.Unlock()\nn++\n"
+	)
+	marked := func(body string) (name string, all []string) {
+		above, _, _ := strings.Cut(body, "// mark")
+		_, points := rewritten(t, "package wal\nfunc f() {\n"+body+"\n}")
+		for _, p := range points {
+			require.Regexp(t, `^[\w.~]+$`, p.Name)
+			all = append(all, p.Name)
+			if p.Source == fmt.Sprint("m/wal.go:", 3+strings.Count(above, "\n")) {
+				name = p.Name
+			}
+		}
+		return name, all
+	}
+	for _, c := range []struct {
+		edit, before, after string
+		follows             bool
+	}{
+		{"another lock", single, "stats.Lock()\n" + single, true},
+		{"a check of the error", "f.Sync() // mark", "if err := f.Sync(); err != nil { // mark\n}", true},
+		{"another case", "select {\ncase v := <-in: // mark\nf()}",
+			"select {\ncase out <- 1: f()\ncase v, ok := <-in: // mark\nf()}", true},
+		{"another lock among twins", write + read, write + "stats.Lock()\n" + read, true},
+		{"a first twin", single, write + single, false},
+		{"a further twin", write + read, write + count + read, false},
+		{"a removed twin", write + read, read, false},
+		{"swapped twins", write + read, read + write, false},
+		{"one twin for another", write + read, read + count, false},
+	} {
+		before, _ := marked(c.before)
+		after, all := marked(c.after)
+		require.NotEmpty(t, before, c.edit)
+		require.Equal(t, c.follows, before == after, c.edit)
+		require.Equal(t, c.follows, slices.Contains(all, before), c.edit)
+	}
 }
 
 func TestTextThatIsNoGofailComment(t *testing.T) {
@@ -125,5 +171,9 @@ func TestWhichPackagesGetFailpoints(t *testing.T) {
 
 func TestPlacesWithOneNameAreOneFailpoint(t *testing.T) {
 	table := pointTable([]failpoint.Point{{Name: "a", Source: "x.go:1", CanFail: true}, {Name: "a", Source: "y.go:2"}})
-	require.Contains(t, string(table), "{\n\t\t{Name: \"a\", Source: \"x.go:1 or y.go:2\", CanFail: false, Wakes: false},\n\t}")
+	require.Contains(t, string(table),
+		"{\n\t\t"+`"a": {Name: "a", Numbered: "", Source: "x.go:1 or y.go:2", CanFail: false, Wakes: false},`+"\n\t}")
+
+	table = pointTable([]failpoint.Point{{Name: "p.f~a.Lock", Numbered: "p.f.1"}, {Name: "p.f~b.Lock", Numbered: "p.f.1"}})
+	require.Contains(t, string(table), `"p.f.1": {Name: "p.f~a.Lock~or~b.Lock", Numbered: "p.f.1"`)
 }

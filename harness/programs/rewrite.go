@@ -1,13 +1,17 @@
 package programs
 
 import (
+	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness/failpoint"
 )
@@ -69,8 +73,11 @@ func (f *sourceFile) addImport(name, path string) {
 func (f *sourceFile) addPoint(at token.Pos, point failpoint.Point) (call string) {
 	point.Source = fmt.Sprintf("%s:%d", f.name, f.offsets.PositionFor(at, false).Line)
 	f.points = append(f.points, point)
-	return fmt.Sprintf("%s.Reach(%q)", hookName, point.Name)
+	return fmt.Sprintf("%s.Reach(%q)", hookName, hookKey(point))
 }
+
+// hookKey returns the argument with which the code reaches a failpoint.
+func hookKey(p failpoint.Point) string { return cmp.Or(p.Numbered, p.Name) }
 
 // result returns the text with all changes. Insertions at one place stay in the order in which they were made.
 func (f *sourceFile) result() (text []byte) {
@@ -180,32 +187,104 @@ func endsWithJump(list []ast.Stmt) bool {
 // waits are the methods and functions that wait for a lock or a disk.
 var waits = []string{"Lock", "RLock", "Sync", "Fsync", "Fdatasync", "fdatasync"}
 
-// markWaits puts a failpoint before each statement that waits, and after each wait of a select statement. Stored
-// schedules name failpoints, so the two kinds are numbered separately.
+// A place is where a function gets a failpoint.
+type place struct {
+	at    token.Pos
+	wakes bool
+	// words name its statement, and next has the statements after that.
+	words string
+	next  []ast.Stmt
+}
+
+// markWaits puts a failpoint before each statement that waits, and after each wait of a select statement. Schedules of
+// earlier releases name failpoints by number, so those numbers must stay as they are: the two kinds count separately.
 func (w *rewriter) markWaits(f *sourceFile) {
-	mark := func(at token.Pos, prefix string, wakes bool) {
-		w.counts[prefix]++
-		name := fmt.Sprintf("%s.%d", prefix, w.counts[prefix])
-		f.insert(at, f.addPoint(at, failpoint.Point{Name: name, Wakes: wakes})+"; ")
-	}
 	for _, d := range f.syntax.Decls {
 		function, ok := d.(*ast.FuncDecl)
 		if !ok || function.Body == nil {
 			continue
 		}
 		name := w.prefix + "." + nameOf(function)
-		ast.Inspect(function.Body, func(n ast.Node) bool {
-			if c, ok := n.(*ast.CommClause); ok && c.Comm != nil && len(c.Body) > 0 {
-				mark(c.Colon+1, name+".select", true)
+		places := placesIn(function.Body)
+		for i, p := range places {
+			series := name
+			if p.wakes {
+				series += ".select"
 			}
-			for _, s := range statements(n) {
-				if waitsItself(s) {
-					mark(s.Pos(), name, false)
-				}
+			w.counts[series]++
+			point := failpoint.Point{
+				Name:     name + "~" + p.words + f.twinSuffix(places, i),
+				Numbered: fmt.Sprintf("%s.%d", series, w.counts[series]),
+				Wakes:    p.wakes,
 			}
-			return true
-		})
+			f.insert(p.at, f.addPoint(p.at, point)+"; ")
+		}
 	}
+}
+
+// placesIn returns the places of a function, in the order of their numbers.
+func placesIn(body *ast.BlockStmt) (all []place) {
+	ast.Inspect(body, func(n ast.Node) bool {
+		if c, ok := n.(*ast.CommClause); ok && c.Comm != nil && len(c.Body) > 0 {
+			all = append(all, place{at: c.Colon + 1, wakes: true, words: "case." + words(channelOf(c)), next: c.Body})
+		}
+		list := statements(n)
+		for i, s := range list {
+			if call := waitingCall(s); call != nil {
+				all = append(all, place{at: s.Pos(), words: words(call), next: list[i+1:]})
+			}
+		}
+		return true
+	})
+	return all
+}
+
+// channelOf returns the expression with the channel of a case, without the variables that it assigns or sends.
+func channelOf(c *ast.CommClause) ast.Expr {
+	switch s := c.Comm.(type) {
+	case *ast.SendStmt:
+		return s.Chan
+	case *ast.AssignStmt:
+		return s.Rhs[0]
+	case *ast.ExprStmt:
+		return s.X
+	}
+	return &ast.BadExpr{} // the compiler reports it
+}
+
+var word = regexp.MustCompile(`[\pL\pN_]+`)
+
+// words joins the first words of an expression with dots. Schedules, YAML and shells accept that without quotes.
+func words(e ast.Expr) string {
+	const most = 8
+	return strings.Join(word.FindAllString(types.ExprString(e), most), ".")
+}
+
+// twinSuffix tells a place from the others with the same words, as in "~2of3.9f1c". The count ends the name when a twin
+// is added or removed. The hash, of the next line that is not deferred, ends it when twins change their order.
+func (f *sourceFile) twinSuffix(places []place, i int) string {
+	ordinal, count := 0, 0
+	for j, other := range places {
+		if other.words == places[i].words {
+			count++
+		}
+		if j == i {
+			ordinal = count
+		}
+	}
+	if count == 1 {
+		return ""
+	}
+
+	var line []byte
+	for _, s := range places[i].next {
+		if _, deferred := s.(*ast.DeferStmt); !deferred {
+			line, _, _ = bytes.Cut(f.text[f.offsets.Offset(s.Pos()):f.offsets.Offset(s.End())], []byte("\n"))
+			break
+		}
+	}
+	sum := sha256.Sum256(bytes.Join(bytes.Fields(line), nil))
+	return fmt.Sprintf("~%dof%d.%x", ordinal, count, sum[:2])
 }
 
 // nameOf names a function, and the type that it is a method of: "store.Write".
@@ -243,10 +322,10 @@ func statements(n ast.Node) []ast.Stmt {
 	return nil
 }
 
-// waitsItself reports whether a statement calls a function that waits before it enters any block that it contains.
-func waitsItself(s ast.Stmt) (found bool) {
+// waitingCall returns the call with which a statement waits before it enters any block that it contains, or nil.
+func waitingCall(s ast.Stmt) (found *ast.CallExpr) {
 	if _, deferred := s.(*ast.DeferStmt); deferred {
-		return false
+		return nil
 	}
 	ast.Inspect(s, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -260,9 +339,11 @@ func waitsItself(s ast.Stmt) (found bool) {
 			case *ast.Ident:
 				called = f.Name
 			}
-			found = found || slices.Contains(waits, called)
+			if found == nil && slices.Contains(waits, called) {
+				found = n
+			}
 		}
-		return !found
+		return found == nil
 	})
 	return found
 }

@@ -90,7 +90,7 @@ func heldGoroutines(f history.Fault) string {
 // A sentence names at most mostFailpoints, and quotes no name or source that is longer than these.
 const (
 	mostFailpoints = 5
-	mostOfAName    = 100
+	mostOfAName    = 200
 	mostOfASource  = 200
 )
 

@@ -24,7 +24,12 @@ func (l *Ledger) Record(h *history.History, s reports.Summary) {
 		l.addSettings(pairs(drawn))
 	}
 	if survey := h.Notes().Failpoints; survey != nil { // the ledger forgets the failpoints of other versions
+		l.Overlaps.Rename(survey.Numbered)
+		l.Inside.Rename(survey.Numbered)
 		before := l.Failpoints
+		for number, name := range survey.Numbered {
+			before[name] = before[name] || before[number]
+		}
 		l.Failpoints = map[string]bool{}
 		for _, name := range survey.Missed {
 			l.Failpoints[name] = before[name] || l.held(name)

@@ -189,7 +189,7 @@ func groupOf(name string, reached map[string]bool) group {
 }
 
 // packageOf returns the top-level package in the name of a generated failpoint, such as "storage" in
-// "storage.mvcc.store.Compact.1". The rest of the name does not say where a deeper package ends and a type begins.
+// "storage.wal.WAL.Save~w.mu.Lock". The rest of the name does not say where a deeper package ends and a type begins.
 func packageOf(point string) string {
 	name, _, generated := strings.Cut(point, ".")
 	if !generated {

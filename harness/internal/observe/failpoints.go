@@ -20,6 +20,7 @@ const surveyInterval = time.Second
 // It records nothing if no member has any.
 func SurveyFailpoints(ctx context.Context, record Recorder, c *control.Cluster) {
 	passed := map[string]bool{}
+	numbered := map[string]string{}
 	for last := false; !last; {
 		last = !wait.Sleep(ctx, surveyInterval)
 		for _, name := range c.Nodes() {
@@ -32,13 +33,16 @@ func SurveyFailpoints(ctx context.Context, record Recorder, c *control.Cluster) 
 			cancel()
 			for _, p := range points {
 				passed[p.Name] = passed[p.Name] || p.Rate > 0
+				if p.Numbered != "" {
+					numbered[p.Numbered] = p.Name
+				}
 			}
 		}
 	}
 	if len(passed) == 0 {
 		return
 	}
-	note := history.Failpoints{Passed: []string{}, Missed: []string{}}
+	note := history.Failpoints{Passed: []string{}, Missed: []string{}, Numbered: numbered}
 	for _, name := range slices.Sorted(maps.Keys(passed)) {
 		if passed[name] {
 			note.Passed = append(note.Passed, name)
