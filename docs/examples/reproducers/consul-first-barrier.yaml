@@ -24,7 +24,7 @@ schedule: # it does not repeat, because the next election ends the outage
               goroutines: 1
               during: take-leadership
               delay: 1s
-              caught: {n2: [agent.consul.Server.monitorLeadership.select.2]}
+              caught: {n2: [agent.consul.Server.monitorLeadership~case.raftNotifyCh]}
     - {at: 1300ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     # Just before the hold ends, ask it to hand over to a server that cannot answer.
     - at 2s pause n3 for 2s while n1 leads

@@ -21,7 +21,7 @@ schedule:
         deeds:
           - deed: freeze
             nodes: [n1]
-            with: {goroutines: 1, during: transfer-leadership, caught: {n1: [agent.consul.CAManager.getCAProvider.1]}}
+            with: {goroutines: 1, during: transfer-leadership, caught: {n1: [agent.consul.CAManager.getCAProvider~c.providerLock.RLock]}}
     # Meanwhile, transfer the leadership to n2, and back.
     - {at: 1100ms, for: 100ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     - {at: 1500ms, for: 100ms, leader: n2, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n2], with: {to: n1}}]}}

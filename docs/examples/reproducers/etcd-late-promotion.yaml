@@ -19,7 +19,7 @@ schedule: # it does not repeat, because the next election stops those timers
         deeds:
           - deed: freeze
             nodes: [n2]
-            with: {goroutines: 1, during: take-leadership, delay: 1s, caught: {n2: [lease.lessor.Promote.1]}}
+            with: {goroutines: 1, during: take-leadership, delay: 1s, caught: {n2: [lease.lessor.Promote~le.mu.Lock]}}
     # Meanwhile, make it the leader, and then n3.
     - {at: 1300ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     - {at: 1800ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n2], with: {to: n3}}]}}
