@@ -34,6 +34,7 @@ func (r *runner) describeLaunched(ctx context.Context) error {
 	r.known = t.knownBugs(versions, t.avoid)
 	about := describe(t, r.known, r.clients, r.started)
 	versions.describe(t, &about)
+	about.Launches = r.launches(about)
 	return errors.Join(r.file.revise(about), writeDescription(t.Dir, about), versions.require(t.RequiredVersion))
 }
 
@@ -51,6 +52,9 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started tim
 	}
 	if c, ok := t.Target.(target.CaveatReporter); ok {
 		about.Caveat = c.Caveat()
+	}
+	if r, ok := t.Target.(target.APIReporter); ok {
+		about.API = r.API()
 	}
 	if c, ok := t.Target.(target.SettingsReporter); ok {
 		about.Settings = c.Settings()

@@ -102,8 +102,9 @@ type Test struct {
 	Lesson string `json:"lesson,omitempty"`
 	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
 	Unrelated []string `json:"unrelated,omitempty"`
-	// Libraries has the server's release of each library that a known bug names, by the path of its module. It is empty
-	// for a library that the server lacks, or has forked. A library is missing if the server's program was not at hand.
+	// Libraries has the server's release of its Raft libraries, and of each that a known bug names, by the path of its
+	// module. It is empty for a library that the server lacks, or has forked. A library is missing if the server's
+	// program was not at hand.
 	Libraries map[string]string `json:"libraries,omitempty"`
 	// KnownBugs are the known bugs of the target's version, and the findings that the user has accepted.
 	KnownBugs []KnownBug `json:"known_bugs,omitempty"`
@@ -115,6 +116,10 @@ type Test struct {
 	Timing *Timing `json:"timing,omitempty"`
 	// Settings are the servers' effective settings, if the user gave a configuration file.
 	Settings []Setting `json:"settings,omitempty"`
+	// Launches says how the members were started, unless the user gave a configuration file.
+	Launches []Launch `json:"launches,omitempty"`
+	// API describes the calls and the guarantees in the target's own terms, as far as it reports them.
+	API API `json:"api,omitzero"`
 	// Traits says which behaviours the servers have that checkers must allow for, such as "changes-voters". In Go, read
 	// it with [Test.Has].
 	Traits map[Trait]bool `json:"traits,omitempty"`

@@ -140,6 +140,7 @@
 //	TraitReporter        legal answers that depend on the version or the settings
 //	UpstreamBugLister    attributing findings to known bugs
 //	CaveatReporter       stating what the system does not promise
+//	APIReporter          bug reports that show the real requests
 //	UncheckedReporter    stating what the verdict does not cover
 //	SettingsReporter     listing the effective settings
 //	RejectionParser      telling rejected settings from a failure of the harness

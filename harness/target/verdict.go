@@ -39,3 +39,7 @@ type TraitReporter interface {
 	// Traits says which traits the members of the test have.
 	Traits() map[history.Trait]bool
 }
+
+// APIReporter is a target that describes its requests and guarantees for a bug report. Without it, the report has the
+// events as they were recorded.
+type APIReporter interface{ API() history.API }

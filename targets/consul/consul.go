@@ -172,6 +172,7 @@ type Target struct {
 var _ interface {
 	target.Accelerable
 	target.Adviser
+	target.APIReporter
 	target.AlarmParser
 	target.Attachable
 	target.BallastStorer

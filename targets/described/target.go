@@ -40,6 +40,7 @@ type Target struct {
 var _ interface {
 	target.Adaptive
 	target.Adviser
+	target.APIReporter
 	target.Builder
 	target.CheckerSelector
 	target.ClientFlagger

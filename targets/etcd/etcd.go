@@ -151,6 +151,7 @@ type Target struct {
 var _ interface {
 	target.Accelerable
 	target.Adviser
+	target.APIReporter
 	target.AlarmParser
 	target.AliasParser
 	target.Attachable

@@ -36,8 +36,8 @@ type Report struct {
 	Dir string
 	// Signature is that of the finding in that run.
 	Signature string
-	// Settings are the flags of 'sunder run' that differ from their defaults. They must have no secrets.
-	Settings map[string]string
+	// TargetFlags are the flags that the servers got, and Reproducer is the text of that file. They must have no secrets.
+	TargetFlags, Reproducer string
 	// Steps are one round of faults, each with a Fault. There are none if none is needed, or the faults are random.
 	Steps []fault.Scheduled
 	// Every is the period of the rounds, or 0.
@@ -63,7 +63,8 @@ type issue struct {
 	Test    history.Test
 	Finding checking.Finding
 	Story   *story.Story
-	Events  []history.Event
+	Checker string
+	Events  []string
 	Logs    []string
 }
 
@@ -80,8 +81,11 @@ func (r Report) Write(w io.Writer) error {
 
 	data := issue{Report: r, Notes: h.Notes(), Finding: result.Findings[0], Story: story.Of(h, []checking.Result{result})}
 	data.Test, _ = h.Test() // an imported history has no description
-	data.Events = events(h, data.Finding)
-	data.Logs = page.StoryLogs(r.Dir, h, data.Story, data.Finding.Nodes)
+	data.Checker, _, _ = strings.Cut(result.Checker, ":")
+	for _, e := range events(h, data.Finding) {
+		data.Events = append(data.Events, line(h, data.Test, e))
+	}
+	data.Logs = withoutRepeats(page.StoryLogs(r.Dir, h, data.Story, data.Finding.Nodes))
 	return layout.ExecuteTemplate(w, "issue.md.tmpl", data)
 }
 

@@ -128,14 +128,15 @@ func TestReport(t *testing.T) {
 	r.Steps = []fault.Scheduled{step(t, `"deed":"freeze","nodes":["n2"],"with":{"caught":{"n2":["consul.revoke.1"]}}`)}
 	r.Every = 3 * time.Second
 	r.Hits, r.Tries = 4, 5
-	r.Settings = map[string]string{"rate": "2000"}
+	r.Reproducer = "flags:\n  rate: 2000"
 	r.Necessary = []string{"The hold is necessary."}
 
 	text := write(t, r)
 	for _, want := range []string{
 		"# `consul@v1.22.7`: stale read\n", "**4 of 5**", "3 members", "40 concurrent clients", "5 times as fast",
-		"raft_multiplier=1", "autopilot.min_quorum: 3", "--rate=2000", "every 3s", "- At 1s: hold a goroutine of n2",
+		"raft_multiplier=1", "autopilot.min_quorum: 3", "flags:\n  rate: 2000", "every 3s", "- At 1s: hold a goroutine of n2",
 		"consul.revoke.1 (leader.go:7)", "The hold is necessary.", "n2: entering leader state",
+		"**Failpoint:** needed", "had a configuration file",
 	} {
 		require.Contains(t, text, want)
 	}
@@ -146,6 +147,31 @@ func TestReport(t *testing.T) {
 	require.ErrorContains(t, r.Write(&bytes.Buffer{}), `no finding has the signature "linear/lost-write"`)
 	r.Dir = t.TempDir()
 	require.ErrorIs(t, r.Write(&bytes.Buffer{}), os.ErrNotExist)
+}
+
+func TestReportInTheServersTerms(t *testing.T) {
+	b := newRun(t, history.Test{
+		Workload: "register", Options: map[string]string{"rate": "2000"},
+		Libraries: map[string]string{"example.com/raft": "v1.7.3", "example.com/absent": ""},
+		Build:     map[string]string{"program_from": "built by sunder from example.com/db", "os": "linux/amd64"},
+		Launches:  []history.Launch{{Node: "n1", Command: []string{"/cache/db", "-hcl=a = 1"}, Env: []string{"A=b"}}},
+		API: history.API{
+			Promises: map[string]string{"linear": "Every read has ?consistent."},
+			Calls: map[string]history.Exchange{
+				"register/read": {Request: "GET /{key}?consistent&token=hunter2", Answer: "200, Value {result}"},
+			},
+		},
+	})
+	text := write(t, staleRead(t, b, "k", "1", "error at port 1", "error at port 22", "error at port 3", "elected"))
+	for _, want := range []string{
+		"Calls are linearizable", "Every read has ?consistent.", "`example.com/raft v1.7.3`", "instrumented build",
+		"`linux/amd64`", "`2000` calls a second", "**Failpoint:** none", "A=b \\\n  db \\\n  '-hcl=a = 1'\n",
+		"client 1 -> n2: GET /k?consistent&token=[secret]\n", `client 1 <- n2: 200, Value "1"`, `"f":"write"`,
+		"error at port 1\n  [and 2 more like it]\n", "elected",
+	} {
+		require.Contains(t, text, want)
+	}
+	require.NotContains(t, text, "absent")
 }
 
 // The calls keep fields that no sentence mentions, also if they timed out, and the finding was tolerated.
@@ -205,12 +231,14 @@ func TestHostileText(t *testing.T) {
 			b := newRun(t, history.Test{
 				Target: hostile, ServerVersion: hostile, Bug: hostile, Workload: hostile,
 				Nodes: []string{hostile}, Operations: []string{hostile},
-				Settings: []history.Setting{{Name: hostile, Value: hostile}},
+				Settings: []history.Setting{{Name: hostile, Value: hostile}}, Caveat: hostile,
+				Libraries: map[string]string{hostile: hostile}, Build: map[string]string{"os": hostile},
+				API: history.API{Promises: map[string]string{"linear": hostile}},
 			})
 			b.Note(history.Observer, history.FAlarm, "n1", history.Alarm{What: "panic", Line: hostile})
 			b.Note(history.Observer, history.FExit, "n1", history.Exit{Log: []string{hostile}})
 			r := staleRead(t, b, hostile, hostile, hostile)
-			r.Settings = map[string]string{hostile: hostile}
+			r.Reproducer = hostile
 			r.Necessary = []string{hostile}
 			action := fault.Action{Kind: hostile, Nodes: []string{hostile}}
 			r.Steps = slices.Repeat([]fault.Scheduled{{Fault: &fault.Fault{Deeds: []fault.Action{action}}}}, 3)
@@ -286,7 +314,7 @@ func TestSecrets(t *testing.T) {
 func TestASecretThatTheReproducerLeavesOut(t *testing.T) {
 	b := newRun(t, history.Test{Options: map[string]string{"target-flag": `"hcl=encrypt = ""hunter2"""`}})
 	r := staleRead(t, b, "k", "1", "cannot parse hunter2")
-	r.Settings = map[string]string{"target-flag": "hcl=${SUNDER_SECRET_HCL}"}
+	r.TargetFlags = "hcl=${SUNDER_SECRET_HCL}"
 	text := write(t, r)
 	require.NotContains(t, text, "hunter2")
 	require.Contains(t, text, "Flags: hcl=${SUNDER_SECRET_HCL}")

@@ -1,12 +1,17 @@
 package reproducer
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -28,13 +33,61 @@ func (r Result) Write(dir string) error {
 	if err := r.Reproducer.Write(filepath.Join(dir, File)); err != nil {
 		return err
 	}
-	report := bugreport.Report{
-		Dir: r.Hit.Dir, Signature: r.Hit.Hit, Settings: r.withoutSecrets().Settings(),
-		Hits: r.Rate.Hits, Tries: r.Rate.Tries, Necessary: r.Necessary,
-	}
+	var report bugreport.Report
 	if len(r.round.steps) > 0 {
 		report.Steps, report.Every = r.round.schedule()
 	}
+	return r.writeIssue(dir, r.Hit, report)
+}
+
+// WriteIssue writes the report for the server's maintainers into the directory of a try that has shown the finding.
+// The report gives the reproducer's rate, so remove one that was measured on another server.
+func (r Reproducer) WriteIssue(hit Try) error {
+	run, err := Open(hit.Dir, hit.Hit)
+	if err != nil {
+		return err
+	}
+	var report bugreport.Report
+	if r.Schedule == nil { // the last faults of its nemesis
+		const most = 10
+		for _, s := range run.round.steps[max(0, len(run.round.steps)-most):] {
+			report.Steps = append(report.Steps, fault.Scheduled{At: s.At, For: s.For, Leader: s.Leader, Fault: s.Fault})
+		}
+		return r.writeIssue(hit.Dir, hit, report)
+	}
+
+	schedule, err := nemesis.Default().ReadSchedule(filepath.Join(hit.Dir, File))
+	if err != nil {
+		return err
+	}
+	report.Every = time.Duration(schedule.Every)
+	nodes := run.Test.Nodes
+	for _, s := range schedule.Faults {
+		if s.Fault == nil { // a sentence leaves choices to the nemesis, so the report gives one example
+			view := fault.View{Nodes: nodes, Up: nodes, Leaders: []string{cmp.Or(s.Leader, nodes[0])}}
+			s.Leader = view.Leaders[0]
+			s.Fault = s.Pick.Nemesis.Next(rand.New(rand.NewPCG(1, 1)), view)
+		}
+		if s.Fault == nil { // it needs more of a cluster than that view has; the report still quotes the reproducer
+			return r.writeIssue(hit.Dir, hit, bugreport.Report{})
+		}
+		report.Steps = append(report.Steps, s)
+	}
+	return r.writeIssue(hit.Dir, hit, report)
+}
+
+// writeIssue completes a report that has its steps, and writes it into a directory.
+func (r Reproducer) writeIssue(dir string, hit Try, report bugreport.Report) error {
+	file, err := r.encode()
+	if err != nil {
+		return err
+	}
+	report.Reproducer = string(file)
+	report.TargetFlags = r.withoutSecrets().Flags["target-flag"]
+	report.Dir, report.Signature = hit.Dir, hit.Hit
+	report.Hits, report.Tries = r.Rate.Hits, r.Rate.Tries
+	report.Necessary = r.Necessary
+
 	var text strings.Builder
 	if err := report.Write(&text); err != nil {
 		return fmt.Errorf("write %s: %w", bugreport.File, err)

@@ -3,26 +3,29 @@ package spec
 import (
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// Libraries returns the server's releases of the libraries that its known bugs or the accepted findings name; see
-// [history.Test].Libraries. Call it once the fleet has built the server.
-func (s *Spec) Libraries(p *Plan, accepted []history.KnownBug) (named map[string]string) {
-	var all map[string]string
+// Libraries returns the server's releases of its Raft libraries, and of those that its known bugs or the accepted
+// findings name; see [history.Test].Libraries. Call it once the fleet has built the server.
+func (s *Spec) Libraries(p *Plan, accepted []history.KnownBug) map[string]string {
+	all := s.librariesOf(p)
+	if all == nil {
+		return nil
+	}
+	named := map[string]string{}
+	for module, version := range all {
+		if strings.Contains(module, "/raft") {
+			named[module] = version
+		}
+	}
 	for _, b := range slices.Concat(p.Config.Target.KnownBugs, accepted) {
-		if b.Library == "" {
-			continue
+		if b.Library != "" {
+			named[b.Library] = all[b.Library]
 		}
-		if all == nil {
-			if all = s.librariesOf(p); all == nil {
-				return nil
-			}
-			named = map[string]string{}
-		}
-		named[b.Library] = all[b.Library]
 	}
 	return named
 }
