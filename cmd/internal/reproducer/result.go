@@ -56,7 +56,11 @@ func (r Reproducer) WriteIssue(hit Try) error {
 		return r.writeIssue(hit.Dir, hit, report)
 	}
 
-	schedule, err := nemesis.Default().ReadSchedule(filepath.Join(hit.Dir, File))
+	file, err := r.encode()
+	if err != nil {
+		return err
+	}
+	schedule, err := nemesis.Default().ParseSchedule(file)
 	if err != nil {
 		return err
 	}
