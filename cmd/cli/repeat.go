@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -140,7 +139,7 @@ func (f *repeatFlags) open(cmd *cobra.Command, path string) ([]reproducer.Reprod
 		return nil, cmdline.Usage(cmd, err)
 	}
 
-	if !r.IsMeasured() {
+	if !r.IsMeasured() || r.NumberedPlaces() != nil { // a number may have come to mean another statement
 		r.Rate = reproducer.Rate{}
 	}
 	return []reproducer.Reproducer{r}, nil
@@ -163,24 +162,47 @@ func (f *repeatFlags) repeat(
 	t.KeepInconclusive = true
 	t.Persistent = f.persistent
 
-	ways := slices.Clone(s.ways)
-	if s.isOwn && ways[0].Starts() == nil { // a release does not change, so its clean tries say only that the file is weak
-		ways[0].Rate = reproducer.Rate{}
+	ways, measure, err := reference.prepare(ctx, s)
+	if err != nil {
+		return reproducer.Answer{}, nil, err
 	}
-	measure := func(fleet string) (reproducer.Rate, error) {
-		measured, err := reference.measure(ctx, s, fleet)
-		return measured[0].Rate, err
-	}
-
 	answer, err := t.Repeat(ctx, ways, f.tries, measure)
-	if err == nil && f.bisect && answer.Verdict == reproducer.Reproduced {
-		var control reproducer.Try
-		if control, err = t.Control(ctx, ways[0]); control.Hit != "" {
-			why := fmt.Sprintf("it %s without the faults too, so that may be another bug", control)
-			answer = reproducer.Answer{Verdict: reproducer.CannotTell, Why: why, Dir: control.Dir}
+	if err == nil {
+		answer, err = f.confirm(ctx, &t, s, answer)
+	}
+	if answer.Verdict == reproducer.Reproduced {
+		if !s.isOwn { // its rate is not of this server
+			answer.Way.Rate = reproducer.Rate{}
+		}
+		if err := answer.Way.WriteIssue(answer.Hit); err != nil {
+			console.Warn(say, "the report for maintainers", []string{err.Error()})
 		}
 	}
 	return answer, t.Others, err
+}
+
+// confirm takes back an answer that has another explanation.
+func (f *repeatFlags) confirm(
+	ctx context.Context, t *reproducer.Tester, s subject, a reproducer.Answer,
+) (reproducer.Answer, error) {
+	cannotTell := reproducer.Answer{Verdict: reproducer.CannotTell}
+	isUnchanged := s.isOwn && s.ways[0].Starts() == nil // a release, or a planted bug
+
+	switch {
+	case a.Verdict == reproducer.NotReproduced && isUnchanged:
+		cannotTell.Why = prose.Count(a.Clean, "clean run") + " of the server that had the bug, so the reproducer " +
+			"does not work here; to test another server, name it"
+		return cannotTell, nil
+	case a.Verdict == reproducer.Reproduced && f.bisect:
+		control, err := t.Control(ctx, a.Way)
+		if control.Hit == "" {
+			return a, err
+		}
+		cannotTell.Why = fmt.Sprintf("it %s without the faults too, so that may be another bug", control)
+		cannotTell.Dir = control.Dir
+		return cannotTell, nil
+	}
+	return a, nil
 }
 
 func printAnswer(w io.Writer, server string, a reproducer.Answer) {

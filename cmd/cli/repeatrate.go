@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/revision"
+	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/harness/prose"
 )
 
@@ -29,6 +31,27 @@ type reference struct {
 	say io.Writer
 	// measured has the results by their fleets.
 	measured map[string][]reproducer.Reproducer
+}
+
+// prepare returns the ways to try a subject, and the function that measures their rate if they lack one.
+func (r reference) prepare(
+	ctx context.Context, s subject,
+) (ways []reproducer.Reproducer, measure func(fleet string) (reproducer.Rate, error), err error) {
+	ways = slices.Clone(s.ways)
+	measure = func(fleet string) (reproducer.Rate, error) {
+		measured, err := r.measure(ctx, s, fleet)
+		return measured[0].Rate, err
+	}
+	if ways[0].NumberedPlaces() == nil {
+		return ways, measure, nil
+	}
+
+	// Only the reference knows which statements the numbers mean.
+	measured, err := r.measure(ctx, s, cmp.Or(ways[0].Fleet, spec.FleetAuto))
+	ways[0].Rate = measured[0].Rate
+	ways[0].Schedule = measured[0].Schedule
+	ways[0].Nemesis = measured[0].Nemesis
+	return ways, nil, err
 }
 
 // measure returns the ways of the reproducer, with their rate on a fleet. They have no rate if there is no reference for
@@ -46,7 +69,7 @@ func (r reference) measure(ctx context.Context, s subject, fleet string) (ways [
 
 	ways, err = r.choose(ctx, s, fleet, scratch)
 	if err == nil && ways != nil {
-		ways, _, err = r.measureOn(ctx, ways, reproducer.FreshTries, r.mostFresh(), r.say)
+		ways, err = r.measureOn(ctx, ways, reproducer.FreshTries, r.mostFresh(), r.say)
 	}
 	if err != nil && ctx.Err() == nil {
 		console.Warn(r.say, "the rate cannot be measured", []string{err.Error()})
@@ -88,23 +111,28 @@ func (f *repeatFlags) mostFresh() int {
 	return reproducer.FreshTries
 }
 
-// measureOn returns some ways with their rate, and the last hit.
+// measureOn returns some ways with their rate. Their steps name the statements that numbered failpoints meant there.
 func (f *repeatFlags) measureOn(
 	ctx context.Context, ways []reproducer.Reproducer, least, most int, say io.Writer,
-) (_ []reproducer.Reproducer, hit reproducer.Try, err error) {
+) ([]reproducer.Reproducer, error) {
 	t, err := f.tester(ctx, ways[0], f.out, say)
 	if err != nil {
-		return nil, hit, err
+		return nil, err
 	}
-	ways = slices.Clone(ways)
-	ways[0].Rate, hit, err = t.Measure(ctx, ways, least, most)
+	rate, hit, err := t.Measure(ctx, ways, least, most)
 	printOthers(say, t.Others)
-	return ways, hit, err
+
+	ways = slices.Clone(ways)
+	if err == nil && rate.Hits > 0 && ways[0].NumberedPlaces() != nil {
+		ways[0], err = ways[0].WithPlacesOf(hit.Dir)
+	}
+	ways[0] = ways[0].WithRate(rate)
+	return ways, err
 }
 
 // writeRate implements --measure.
 func (f *repeatFlags) writeRate(cmd *cobra.Command, own reproducer.Reproducer, s subject) error {
-	ways, _, err := f.measureOn(cmd.Context(), s.ways[:1], f.mostFresh(), f.mostFresh(), cmd.ErrOrStderr())
+	ways, err := f.measureOn(cmd.Context(), s.ways[:1], f.mostFresh(), f.mostFresh(), cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}

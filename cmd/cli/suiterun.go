@@ -183,6 +183,10 @@ func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell)
 			warnings = append(warnings, fmt.Sprintf("it differs from its reproducer in %s, so it may miss %s",
 				prose.List(changed), c.Read.Finding))
 		}
+		if numbered := c.Read.NumberedPlaces(); numbered != nil {
+			warnings = append(warnings, fmt.Sprintf("after an edit of the server, %s may mean another statement; "+
+				"'sunder repeat --measure' writes the reproducer with lasting names", prose.List(numbered)))
+		}
 		console.Warn(cmd.ErrOrStderr(), c.Class(), warnings)
 	}
 }

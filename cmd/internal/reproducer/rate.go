@@ -43,6 +43,13 @@ type Rate struct {
 
 func (r Rate) String() string { return fmt.Sprintf("%d of %d tries", r.Hits, r.Tries) }
 
+// WithRate returns the reproducer with a rate that its tries have had.
+func (r Reproducer) WithRate(rate Rate) Reproducer {
+	rate.Of = r.checksum()
+	r.Rate = rate
+	return r
+}
+
 // IsMeasured reports whether the reproducer has a rate that belongs to it as it stands.
 func (r Reproducer) IsMeasured() bool { return r.Rate.Tries > 0 && r.Rate.Of == r.checksum() }
 
@@ -109,7 +116,6 @@ func highestRate(clean int) float64 { return 1 - math.Pow(mostLuck, 1/float64(cl
 //
 // A try that ctx cuts short counts as a miss. Misses take longer than hits, so leaving it out would raise the rate.
 func (t *Tester) Measure(ctx context.Context, ways []Reproducer, least, most int) (rate Rate, hit Try, err error) {
-	rate.Of = ways[0].checksum()
 	for err == nil && ctx.Err() == nil {
 		if rate.Tries >= least && (rate.Tries >= most || rate.Hits >= enoughHits) {
 			break

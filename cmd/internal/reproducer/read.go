@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
@@ -17,6 +18,7 @@ const (
 	maxAliasBytes = 1 << 20
 	maxFlags      = 200
 	maxFlagBytes  = 64 << 10
+	maxPaths      = 100
 	maxStepDepth  = 20
 )
 
@@ -81,6 +83,8 @@ func (r Reproducer) checkFlag(name string) error {
 		return errors.New("a reproducer cannot have this among its flags")
 	case len(r.Flags[name]) > maxFlagBytes:
 		return fmt.Errorf("a value may have at most %d KiB", maxFlagBytes>>10)
+	case runflag.Has(name, runflag.Path) && strings.Count(r.Flags[name], ",") >= maxPaths:
+		return fmt.Errorf("a flag may name at most %d files", maxPaths)
 	case runflag.Has(name, runflag.Pairs):
 		_, err := runflag.SplitPairs(r.Flags[name])
 		return err

@@ -21,6 +21,7 @@ func TestFilesBeyondTheLimitsAreRefused(t *testing.T) {
 	for want, text := range map[string]string{
 		"at most 200 flags": "flags: {" + strings.Join(flags, ", ") + "}",
 		"at most 64 KiB":    "flags: {program: " + strings.Repeat("a", maxFlagBytes+1) + "}",
+		"at most 100 files": "flags: {program: '" + strings.Repeat("a,", maxPaths) + "a'}",
 		"at most 1 MiB":     "schedule: {faults: [{a0: &a0 x, " + strings.Join(aliases, ", ") + "}]}",
 		"at most 20 deep":   "schedule: {faults: [" + strings.Repeat("[", 21) + strings.Repeat("]", 21) + "]}",
 	} {

@@ -29,8 +29,9 @@ type Answer struct {
 	Why string
 	// Dir is the run that has reproduced the finding, or the last inconclusive one if that has a report.
 	Dir string
-	// Hit is the try that has reproduced it.
+	// Hit is the try that has reproduced it, and Way the reproducer of that try.
 	Hit Try
+	Way Reproducer
 	// Clean counts the tries that could have shown it, and Luck is the chance that they have all missed it.
 	Clean int
 	Luck  float64
@@ -55,7 +56,7 @@ func (t *Tester) Repeat(
 		r.Rate = rate
 		try, err := t.Try(ctx, r)
 		if try.Hit != "" {
-			return Answer{Verdict: Reproduced, Why: fmt.Sprintf("try %d %s", n, try), Dir: try.Dir, Hit: try}, nil
+			return Answer{Verdict: Reproduced, Why: fmt.Sprintf("try %d %s", n, try), Dir: try.Dir, Hit: try, Way: r}, nil
 		}
 		if err != nil {
 			return a, err

@@ -50,7 +50,7 @@ type Reproducer struct {
 	Seed     Word   `yaml:"seed,omitempty"`
 	// Flags are other flags of "sunder run", without their dashes. No setting is randomized. A value that may be secret
 	// is written as "${SUNDER_SECRET_NAME}", and read from that environment variable. A list repeats a flag. There may be
-	// 200 flags, of up to 64 KiB each. "hosts" and "attach" are never used.
+	// 200 flags, each of up to 64 KiB or 100 files. "hosts" and "attach" are never used.
 	Flags Flags `yaml:"flags,omitempty"`
 	// Schedule has the steps, in place of a nemesis. It must not be empty.
 	Schedule *Schedule `yaml:"schedule,omitempty"`

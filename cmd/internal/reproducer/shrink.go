@@ -233,7 +233,7 @@ func (s *shrinking) measure(ctx context.Context, r *Result) error {
 		r.Hit = hit
 	}
 	if rate.Tries > 1 || rate.Hits > 0 { // one try that was cut short has measured nothing
-		r.Rate = rate
+		r.Reproducer = r.WithRate(rate)
 	}
 	return err
 }
