@@ -61,12 +61,13 @@ func (p *loadPhase) awaitBacklog(
 			since = b.began
 			lastBehind = seen
 		}
-		if seen.Sub(since) >= patience {
+		limit := patience + overdue.Delay
+		if seen.Sub(since) >= limit {
 			overdue.Leader = reign.Leader
 			overdue.For = seen.Sub(since)
 			return overdue
 		}
-		if time.Since(since) > 2*patience { // the clients have stopped asking for it
+		if time.Since(since) > 2*limit { // the clients have stopped asking for it
 			return nil
 		}
 		wait.Sleep(ctx, backlogPoll)
@@ -94,8 +95,10 @@ func (b backlog) oldest(ctx context.Context) (overdue *history.Unfinished, seen 
 	}
 	if node, err := cluster.ResumeReplacement(ctx); err != nil {
 		// A server gives no vote to a new member that is behind. One that keeps up with the load is not slow.
-		slow := b.catchingUp(node)
-		return &history.Unfinished{Work: history.ReplacementWork, Node: node, Advancing: slow, Why: err.Error()}, time.Now()
+		return &history.Unfinished{
+			Work: history.ReplacementWork, Node: node, Advancing: b.catchingUp(node), Why: err.Error(),
+			Delay: target.PromotionDelay(b.test.Target),
+		}, time.Now()
 	}
 	return b.clients.Overdue(b.reign.Since, b.began)
 }

@@ -325,6 +325,45 @@ func TestANewMemberThatNeverGetsItsVote(t *testing.T) {
 	}
 }
 
+// stabilizing is a fake whose settings make a new member wait 90 s for its vote.
+type stabilizing struct{ withholding }
+
+func (stabilizing) PromotionDelay() time.Duration { return 90 * time.Second }
+
+func TestThePromotionDelayExtendsAReplacement(t *testing.T) {
+	n2 := []string{"n2"}
+	replace := &fault.Fault{Family: "replace", Nodes: n2, Deeds: []fault.Action{{Kind: "replace", Nodes: n2}}}
+	unprobed := []fault.Move{{Start: replace}, {Heal: []int{0}}}
+	probed := append(slices.Clone(unprobed), fault.Move{Probe: node.Names(5)})
+	for name, tt := range map[string]struct {
+		moves     []fault.Move
+		voteAfter time.Duration
+		verdict   checking.Verdict
+		why       string
+	}{
+		"in a probe":          {probed, 100 * time.Second, checking.Valid, ""},
+		"after the last heal": {unprobed, 100 * time.Second, checking.Valid, ""},
+		"too late":            {probed, 150 * time.Second, checking.Invalid, "(the limit is 1m40s)"},
+		"never":               {unprobed, time.Hour, checking.Invalid, "is not a voter yet"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				_, r := runWedging(t, wedging{}, "none", func(o *testOptions) {
+					o.timeLimit = 15 * time.Second
+					o.director = inTurn(tt.moves...)
+					o.adjust = func(test *harness.Test, w wedging) {
+						fake := creeping{replicating{wedging: w}, nil}
+						test.Target = stabilizing{withholding{fake, time.Now().Add(tt.voteAfter)}}
+					}
+				})
+
+				require.Equal(t, tt.verdict, r.Verdict, r.Why)
+				require.Contains(t, r.Why, tt.why)
+			})
+		})
+	}
+}
+
 // clinging is a fake whose leader never hands over.
 type clinging struct{ creeping }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/observe"
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 	"github.com/sunder-dev/sunder/harness/internal/streams"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
@@ -200,7 +201,11 @@ func (r *runner) superviseUntilServing(ctx context.Context) error {
 // revive restarts the nodes that are down, and completes the replacement of a member.
 func (r *runner) revive(ctx context.Context) error {
 	patience := max(streams.HealTimeout, r.test.RecoverTimeout)
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	limit := patience
+	if len(r.cluster.Replaced()) > 0 {
+		limit += target.PromotionDelay(r.test.Target)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
 
 	applied := r.observer.HighestApplied()

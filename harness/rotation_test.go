@@ -120,9 +120,13 @@ func (p promoting) MoveLeaderTo(ctx context.Context, leader node.Node, to node.M
 	return p.movable.MoveLeaderTo(ctx, leader, to)
 }
 
+func (promoting) PromotionDelay() time.Duration { return 90 * time.Second }
+
 func TestRotationWaitsForAMemberToVote(t *testing.T) {
 	for wait, why := range map[time.Duration]string{
-		14 * time.Second: "5 members led in turn", time.Hour: "it is not a voter",
+		14 * time.Second:  "5 members led in turn",
+		95 * time.Second:  "5 members led in turn",
+		150 * time.Second: "it is not a voter",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			fake := harnesstest.New(harnesstest.Mistakes{})

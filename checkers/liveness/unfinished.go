@@ -25,9 +25,10 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 		s := stall{interval: during, variant: u.Work, nodes: slices.Compact([]string{cmp.Or(u.Node, u.Leader), u.Leader})}
 		s.proof = []checking.Evidence{checkutil.Observation(p.Index, u.Leader, p.At, "failed a probe").AsCulprit()}
 		failure, known := describeWork(*u)
+		limit := j.serveWithin() + u.Delay
 		s.why = fmt.Sprintf("%s for %s from %s on, although %s led a healthy majority throughout: %s (the limit is %s)",
 			failure, prose.Seconds(u.For), prose.Seconds(during.from), prose.Quote(u.Leader), prose.Printable(u.Why),
-			j.serveWithin())
+			limit)
 
 		// The harness has seen the same. The verdict rests only on the history.
 		healthy := slices.ContainsFunc(periods, func(h healthyPeriod) bool { return h.covers(during, p.What.Members) })
@@ -37,7 +38,7 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 		switch {
 		case !known:
 			s.doubt = "this release does not know that kind of work"
-		case u.For < j.serveWithin():
+		case u.For < limit:
 			s.doubt = "it was not awaited for all of that time"
 		case !healthy:
 			s.doubt = "the history does not show that these members were free of faults"

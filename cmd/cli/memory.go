@@ -30,6 +30,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // defaultMemoryLimit is in MiB.
@@ -237,7 +238,9 @@ func (a app) raceArgsOf(args []string) ([]string, error) {
 // longest returns the time after which a run is stopped.
 func longest(t *harness.Test) time.Duration {
 	const slack = 10 * time.Minute // for the checkers, and the harness's own timeouts
-	return t.TimeLimit + t.LaunchTimeout + t.RecoverTimeout + spec.Overtime(t) + slack
+	// The last probe, the last heal and a turn as leader may each wait for a member's vote.
+	votes := 3 * target.PromotionDelay(t.Target)
+	return t.TimeLimit + t.LaunchTimeout + t.RecoverTimeout + spec.Overtime(t) + votes + slack
 }
 
 // repeatFindings repeats the open findings of a suite, after its test cases. own are those of this shard, and all those

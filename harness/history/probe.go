@@ -49,6 +49,8 @@ type Unfinished struct {
 	// For is the time from when the probe began to wait until the work was last seen to be unfinished.
 	For time.Duration `json:"for_ns"`
 	Why string        `json:"why"` // what was seen then
+	// Delay is the time for which the target's settings put the work off. It adds to the limit.
+	Delay time.Duration `json:"delay_ns,omitempty"`
 }
 
 // The values of [Unfinished].Work. They end the signature of the finding.
@@ -115,6 +117,8 @@ func (p Probe) validate(at time.Duration) error {
 		return fmt.Errorf("the leader %s was not asked", quote(u.Leader))
 	case u.For < 0 || u.For > p.Took:
 		return fmt.Errorf("it cannot have waited for %v", u.For)
+	case u.Delay < 0:
+		return fmt.Errorf("its work cannot have been put off for %v", u.Delay)
 	}
 	return nil
 }

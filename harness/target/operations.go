@@ -3,6 +3,7 @@ package target
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -26,6 +27,18 @@ type MembershipChanger interface {
 	AddMember(ctx context.Context, asked node.Node, m node.Member) error
 	// PromoteMember makes an added member a voter, and fails until it is one.
 	PromoteMember(ctx context.Context, asked node.Node, m node.Member) error
+}
+
+// PromotionDelayer is a target whose settings make a new or returning member wait for its vote. Each limit on that wait
+// grows by the delay, which is in real time.
+type PromotionDelayer interface{ PromotionDelay() time.Duration }
+
+// PromotionDelay returns the delay of a [PromotionDelayer], and zero for any other target.
+func PromotionDelay(t Target) time.Duration {
+	if d, ok := t.(PromotionDelayer); ok {
+		return d.PromotionDelay()
+	}
+	return 0
 }
 
 // LeaderMover is a [StatusReporter] whose leader can hand over to a given member, and whose clients write keys as those

@@ -192,6 +192,7 @@ var _ interface {
 	target.OperationLocator
 	target.Operator
 	target.PartHasher
+	target.PromotionDelayer
 	target.RejectionParser
 	target.Restorable
 	target.SettingsReporter

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/node"
 )
@@ -68,6 +69,18 @@ func (t *Target) PromoteMember(ctx context.Context, asked node.Node, m node.Memb
 		return errNoVote
 	}
 	return nil
+}
+
+// defaultStabilization is Consul's own default of autopilot.server_stabilization_time.
+const defaultStabilization = 10 * time.Second
+
+// PromotionDelay implements [target.PromotionDelayer]. Autopilot promotes only a server that has been healthy so long.
+func (t *Target) PromotionDelay() time.Duration {
+	delay, err := time.ParseDuration(t.effective().Text("autopilot.server_stabilization_time"))
+	if err != nil { // it is not set, or Consul reports the mistake
+		delay = defaultStabilization
+	}
+	return t.speed.Real(max(delay, 0))
 }
 
 // forget records that a server was removed, and forgotten reports whether one was.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/targets/internal/deploy"
 )
 
 func TestStockTimeouts(t *testing.T) {
@@ -22,6 +23,21 @@ func TestStockTimeouts(t *testing.T) {
 		require.Equal(t, !stock, target.Traits()[history.ShortTimeouts])
 		require.Equal(t, election, target.Timing().Election)
 	}
+}
+
+func TestPromotionDelay(t *testing.T) {
+	const slow = `autopilot { server_stabilization_time = "90s" }`
+	for config, want := range map[string]time.Duration{"server = true": 10 * time.Second, slow: 90 * time.Second} {
+		target, err := deployedWith(t, deploy.Options{}, config)
+		require.NoError(t, err)
+		require.Equal(t, want, target.PromotionDelay(), config)
+	}
+	require.Equal(t, time.Second, (&Target{}).PromotionDelay(), "sunder's own settings")
+
+	target, err := New(DefaultVersion, Consistent, []string{"-hcl=" + slow})
+	require.NoError(t, err)
+	target.SetSpeed(5)
+	require.Equal(t, 18*time.Second, target.PromotionDelay(), "a flag, in real time")
 }
 
 func TestAMultiplierInAFileOfTheFlagsIsKept(t *testing.T) {

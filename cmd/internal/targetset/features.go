@@ -44,6 +44,7 @@ type optional struct {
 	target.PartHasher
 	target.PastHasher
 	target.PlacementReceiver
+	target.PromotionDelayer
 	target.QuotaAlarmer
 	target.Builder
 	target.ReadinessParser

@@ -26,6 +26,8 @@ const (
 	rotationRequest = 3 * time.Second
 )
 
+var errNoVote = errors.New("it is not a voter")
+
 // keyWriter is the part of a client that a rotation uses.
 type keyWriter interface {
 	Write(ctx context.Context, key, value string) (history.Stamp, error)
@@ -79,15 +81,18 @@ func (r *rotation) turn(ctx context.Context, name string, patience time.Duration
 	began := time.Now()
 	// step repeats an attempt until it succeeds, and reports whether it did within patience.
 	step := func(attempt func(context.Context) error) bool {
-		since := time.Now()
+		since, limit := time.Now(), patience
 		for {
 			err := attempt(ctx)
 			if err == nil {
 				l.Took = time.Since(began)
 				return true
 			}
+			if errors.Is(err, errNoVote) { // the server may have removed the member, and added it again
+				limit = patience + target.PromotionDelay(r.cluster.Target)
+			}
 			l.Took = time.Since(since)
-			if l.Took >= patience || !wait.Sleep(ctx, rotationPoll) {
+			if l.Took >= limit || !wait.Sleep(ctx, rotationPoll) {
 				l.Why = err.Error()
 				return false
 			}
@@ -127,7 +132,7 @@ func (r *rotation) lead(ctx context.Context, name string) error {
 		return errors.Join(errors.New("no member leads"), silent)
 	case !r.votes(name, leader):
 		// A transfer would fail and cause an election, after which Consul's autopilot starts its wait for promotion anew.
-		return fmt.Errorf("it is not a voter according to the leader %s", leader)
+		return fmt.Errorf("%w according to the leader %s", errNoVote, leader)
 	case time.Since(r.moved) > rotationRequest:
 		ctx, cancel := context.WithTimeout(ctx, rotationRequest)
 		defer cancel()
