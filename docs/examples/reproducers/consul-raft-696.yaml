@@ -5,7 +5,6 @@ finding: recovery/no-recovery/after-repeated-transfers
 target: consul@v1.22.7
 workload: register
 flags:
-  limits: DefaultMaxRPCsInFlight=1 # without pipelining, which can read the channel a last time
   nodes: 3
   rate: 200
   recover-timeout: 5s

@@ -11,6 +11,7 @@ flags:
   time-limit: 16s
 schedule:
   faults:
+    - at 2s pause n2 for 20ms while n1 leads # harmless, but a valid run needs successful calls between its faults
     - at 3s isolate leader for 3s # its successor overwrites the end of its log
     - at 3200ms clients:requests n1,n2,n3 for 11s # the log must not grow
     - at 3300ms kill n1,n2,n3 for 300ms # or waiting requests would lengthen the new leader's log

@@ -6,16 +6,20 @@ target: etcd@v3.7.5
 workload: kv
 flags:
   clients: 150
-  limits: maxSizePerMsg=512 # instead of 1 MiB, so that small writes are enough
   nodes: 3
   op-timeout: 2s
-  time-limit: 20s
+  time-limit: 26s
 schedule:
+  every: 5s
   faults:
-    - at: 1s
-      for: 18s
-      leader: n1
-      fault:
-        family: slow-disk
-        deeds:
-          - {deed: slow-syncs, nodes: [n1], with: {by: 150ms}}
+    - {at: 1s, for: 3900ms, leader: n1, fault: {family: slow-disk, deeds: [{deed: slow-syncs, nodes: [n1], with: {by: 150ms}}]}}
+    # Raft hands out about 1 MiB of committed entries at a time, so large ones make the later entries wait.
+    - at 1200ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 1600ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 2000ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 2400ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 2800ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 3200ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 3600ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 4000ms large-entry n1,n2,n3 for 10ms while n1 leads
+    - at 4400ms large-entry n1,n2,n3 for 10ms while n1 leads
