@@ -7,6 +7,7 @@ runs:
   - reproducer: docs/examples/reproducers/etcd-hung-disk.yaml
   - reproducer: docs/examples/reproducers/etcd-late-promotion.yaml
   - reproducer: docs/examples/reproducers/etcd-lost-rename.yaml
+  - reproducer: docs/examples/reproducers/etcd-lost-rename-diverges.yaml
   - reproducer: docs/examples/reproducers/etcd-older-snapshot.yaml
   - reproducer: docs/examples/reproducers/etcd-paused-leader.yaml
   - reproducer: docs/examples/reproducers/etcd-unapplied-grant.yaml

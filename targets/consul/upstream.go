@@ -34,7 +34,7 @@ const lastSeen = "v1.22.7"
 // names it in docs/project/findings.md. That page also has the measurements from which the bounds follow.
 var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamBug{
 	{
-		Ref: "consul/parent-tombstone", About: "the index of a listing goes back when a shorter prefix is deleted",
+		Ref: "consul/parent-tombstone", About: "a blocking query on a prefix does not wake when a shorter one is deleted",
 		LastSeen: lastSeen, Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
 	},
 	{

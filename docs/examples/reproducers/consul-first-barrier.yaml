@@ -1,6 +1,6 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
-about: A failed transfer makes a new leader's first barrier fail, and it refuses consistent reads for a minute.
+about: A new leader is held at a failpoint while a transfer fails, and then refuses consistent reads for a minute.
 finding: recovery/no-recovery/member-hangs
 target: consul@v1.22.7
 workload: register

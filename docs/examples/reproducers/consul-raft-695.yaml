@@ -1,6 +1,6 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
-about: A deposed leader stores a write in its successor's term, and its log diverges.
+about: A deposed leader that is held at a failpoint stores a write in its successor's term, and its log diverges.
 finding: stored/diverged-log
 target: consul@v1.21.0
 workload: register

@@ -1,6 +1,6 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
-about: A server that regains the leadership answers consistent reads before it has applied its predecessor's writes.
+about: A leader that is held at a failpoint while it steps down leads again, and answers consistent reads from old state.
 finding: linear/stale-read
 target: consul@v1.22.7
 workload: register

@@ -1,6 +1,6 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
-about: A keep-alive promises a full TTL, although the lease has expired while the keep-alive waited.
+about: A keep-alive promises a full TTL, although the lease has expired while a failpoint held the keep-alive.
 finding: lease/broken-lease/early-expiry-during-renewal
 target: etcd@v3.7.5
 workload: lease

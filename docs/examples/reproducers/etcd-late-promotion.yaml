@@ -1,6 +1,6 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
-about: A member starts the timers of all leases after it has lost the leadership, and revokes them as a follower.
+about: A new leader is held at a failpoint until it is deposed, and then revokes all leases as a follower.
 finding: lease/broken-lease/early-expiry-in-handover
 target: etcd@v3.7.5
 workload: lease

@@ -1,6 +1,6 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
-about: A member records its own snapshot after a newer one from the leader, and cannot start again.
+about: A member that is held at a failpoint records its own snapshot after the leader's newer one, and cannot restart.
 finding: recovery/no-restart/older-snapshot-saved-last
 target: etcd@v3.7.5
 workload: register
