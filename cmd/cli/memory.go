@@ -55,7 +55,8 @@ func (f *nightFlags) declare(flags *pflag.FlagSet, makesRuns bool) {
 	f.flags = flags
 	flags.StringVar(&f.dir, "memory", "",
 		"`directory` that remembers findings from night to night; a shard only reads it, and the merge adds the night")
-	flags.Uint32Var(&f.limit, "memory-limit", defaultMemoryLimit, "size of that directory in `MiB`; the evidence of open findings stays")
+	flags.Uint32Var(&f.limit, "memory-limit", defaultMemoryLimit,
+		"size of that directory in `MiB`; the evidence of open findings stays")
 	flags.Var(&f.accept, "pass-despite",
 		"YAML file of findings, in place of the one that a suite names: those with a ticket do not fail the job")
 	if makesRuns {
@@ -145,6 +146,9 @@ func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run rep
 	isTry := err == nil
 	if !isTry && e.Measured {
 		return run, fmt.Errorf("its reproducer is lost: %w", err)
+	}
+	if numbered := stored.NumberedPlaces(); isTry && numbered != nil {
+		return run, fmt.Errorf("its failpoint %s may have come to mean another statement", numbered[0])
 	}
 	if !isTry {
 		stored = reproducer.Reproducer{}.With(e.Settings)

@@ -77,7 +77,8 @@ func jobOf(cmd *cobra.Command, args []string) (job notStarted, ok bool) {
 	limit, _ := flags.GetUint32("memory-limit")
 	shard, _ := flags.GetString("shard")
 	listsOnly, _ := flags.GetBool("list")
-	job.options = memory.Options{Limit: int64(cmp.Or(limit, defaultMemoryLimit)) << 20, ReadOnly: shard != "" && shard != "1/1"}
+	job.options.Limit = int64(cmp.Or(limit, defaultMemoryLimit)) << 20
+	job.options.ReadOnly = shard != "" && shard != "1/1"
 
 	switch cmd.Name() {
 	case "suite":

@@ -66,7 +66,8 @@ Exit codes: 1 if any server has the bug; else 2 if that is unknown for one; else
 	}
 	flags.StringVar(&f.fleet, "fleet", "", "where nodes run (default as in the reproducer, or docker for an --image)")
 	flags.StringVar(&f.finding, "finding", "", findingUsage)
-	flags.IntVar(&f.tries, "tries", 30, "tries for each server, unless one hits; by default they end once the answer is known")
+	flags.IntVar(&f.tries, "tries", 30,
+		"tries for each server, unless one hits; by default they end once the answer is known")
 	flags.BoolVar(&f.onlyMeasure, "measure", false,
 		"measure the rate on a server with the bug, in 5 tries or --tries, and write the reproducer with it into --out")
 	flags.StringVar(&f.hosts, "hosts", "", "run the nodes on the hosts that this `file` lists")
@@ -194,11 +195,11 @@ func (f *repeatFlags) confirm(
 			"does not work here; to test another server, name it"
 		return cannotTell, nil
 	case a.Verdict == reproducer.Reproduced && f.bisect:
-		control, err := t.Control(ctx, a.Way)
-		if control.Hit == "" {
+		control, doubtful, err := t.Control(ctx, a.Way)
+		if !doubtful || err != nil {
 			return a, err
 		}
-		cannotTell.Why = fmt.Sprintf("it %s without the faults too, so that may be another bug", control)
+		cannotTell.Why = fmt.Sprintf("the hit may be another bug, because a try without faults was not clean: %s", control)
 		cannotTell.Dir = control.Dir
 		return cannotTell, nil
 	}

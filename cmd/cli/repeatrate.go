@@ -42,20 +42,22 @@ func (r reference) prepare(
 		measured, err := r.measure(ctx, s, fleet)
 		return measured[0].Rate, err
 	}
-	if ways[0].NumberedPlaces() == nil {
+	if !slices.ContainsFunc(ways, func(way reproducer.Reproducer) bool { return way.NumberedPlaces() != nil }) {
 		return ways, measure, nil
 	}
 
 	// Only the reference knows which statements the numbers mean.
 	measured, err := r.measure(ctx, s, cmp.Or(ways[0].Fleet, spec.FleetAuto))
 	ways[0].Rate = measured[0].Rate
-	ways[0].Schedule = measured[0].Schedule
-	ways[0].Nemesis = measured[0].Nemesis
+	for i, way := range measured {
+		ways[i].Schedule = way.Schedule
+		ways[i].Nemesis = way.Nemesis
+	}
 	return ways, nil, err
 }
 
-// measure returns the ways of the reproducer, with their rate on a fleet. They have no rate if there is no reference for
-// a subject.
+// measure returns the ways of the reproducer, with their rate on a fleet. They have no rate if there is no reference
+// for a subject.
 func (r reference) measure(ctx context.Context, s subject, fleet string) (ways []reproducer.Reproducer, err error) {
 	if r.measured[fleet] != nil {
 		return r.measured[fleet], nil
@@ -123,8 +125,10 @@ func (f *repeatFlags) measureOn(
 	printOthers(say, t.Others)
 
 	ways = slices.Clone(ways)
-	if err == nil && rate.Hits > 0 && ways[0].NumberedPlaces() != nil {
-		ways[0], err = ways[0].WithPlacesOf(hit.Dir)
+	for i, way := range ways {
+		if err == nil && rate.Hits > 0 && way.NumberedPlaces() != nil {
+			ways[i], err = way.WithPlacesOf(hit.Dir)
+		}
 	}
 	ways[0] = ways[0].WithRate(rate)
 	return ways, err

@@ -65,11 +65,11 @@ func (f *repeatFlags) chooseServers(ctx context.Context, own []reproducer.Reprod
 	if err := f.validate(r, all[0].ways[0]); err != nil || !f.bisect {
 		return all, err
 	}
-	return all, f.checkBisected(ctx, all[0].ways[0])
+	return all, f.checkBisected(ctx, all[0])
 }
 
 // on returns some ways on the server that some flags name, and on the fleet and the hosts of the command line.
-func (f *repeatFlags) on(ways []reproducer.Reproducer, server reproducer.Flags) (changed []reproducer.Reproducer, _ error) {
+func (f *repeatFlags) on(ways []reproducer.Reproducer, server reproducer.Flags) ([]reproducer.Reproducer, error) {
 	given := reproducer.Flags{}
 	if f.hosts != "" {
 		given = reproducer.Flags{"hosts": f.hosts, "fleet": "ssh"}
@@ -79,6 +79,7 @@ func (f *repeatFlags) on(ways []reproducer.Reproducer, server reproducer.Flags) 
 		given["fleet"] = f.fleet
 	}
 
+	var changed []reproducer.Reproducer
 	for _, r := range ways {
 		r, err := r.For(given)
 		if err != nil {
@@ -101,8 +102,6 @@ func (f *repeatFlags) serverOf(r reproducer.Reproducer, flag, value string) (rep
 		return nil, errors.New("it is empty")
 	case flag == "source" && isFile:
 		return nil, errors.New("a target file names its own tree; give that tree's file with --target")
-	case !isFile && strings.Contains(r.Target, ",") && !strings.Contains(target, ","):
-		return nil, fmt.Errorf("the reproducer mixes versions; name two with --target, as in %s", r.Target)
 	case flag == "source" && f.Targets[target].WorkTree == nil:
 		return nil, fmt.Errorf("sunder cannot build %s from a working tree", target)
 	case flag == "target" && !isFile:
@@ -143,24 +142,29 @@ func (f *repeatFlags) validate(own, first reproducer.Reproducer) error {
 }
 
 // checkBisected returns an error if a server is the same at each commit, so that git would blame an innocent one.
-func (f *repeatFlags) checkBisected(ctx context.Context, r reproducer.Reproducer) error {
-	if r.Starts() == nil {
+// A program, an image or a target file on the command line is taken to follow the checkout.
+func (f *repeatFlags) checkBisected(ctx context.Context, s subject) error {
+	r := s.ways[0]
+	if r.Starts() == nil || s.isOwn && r.Flags["program"]+r.Flags["image"] != "" {
 		return errors.New("--bisect needs a server that comes from the checkout; " +
 			"name it with --source, --program, --image or a target file")
 	}
 
-	top := revision.Top(ctx, ".")
 	return r.WithDraft(func(args []string) error {
 		p, err := f.planOf(args)
 		if err != nil {
 			return nil //nolint:nilerr // it skips this commit
 		}
 		_ = targetset.Close(p.Test.Target) // idle connections
-		if p.Source == nil || top == "" {
-			return nil
+
+		dir := "."
+		if p.Source != nil {
+			dir = p.Source.Dir
+		} else if s.isOwn {
+			dir = filepath.Dir(r.Target)
 		}
-		if !strings.HasPrefix(revision.Top(ctx, p.Source.Dir)+"/", top+"/") {
-			return fmt.Errorf("--bisect: the server is built from %s, which is not in the checkout %s", filepath.Clean(p.Source.Dir), top)
+		if top := revision.Top(ctx, "."); !strings.HasPrefix(revision.Top(ctx, dir)+"/", top+"/") {
+			return fmt.Errorf("--bisect: the server comes from %s, which is not in the checkout %s", dir, top)
 		}
 		return nil
 	})

@@ -9,8 +9,8 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
-// Every reproducer of the manual pins a release and names a valid finding. Its page ends a section with it, and the
-// suite beside it can plan its run.
+// Every reproducer of the manual pins a release, names a valid finding and has a rate. Its page ends a section with it,
+// and the suite beside it can plan its run.
 func TestReproducersInDocs(t *testing.T) {
 	paths := sourceFiles(t, `^docs/examples/reproducers/`)
 	a := app{Catalogue: Default()}
@@ -27,6 +27,8 @@ func TestReproducersInDocs(t *testing.T) {
 		r, err := reproducer.Read(path)
 		require.NoError(t, err)
 		assert.Regexp(t, `@v\d+\.\d+\.\d+`, r.Target, path)
+		assert.True(t, r.IsMeasured(), "%s needs a rate; run 'sunder repeat --measure'", path)
+		assert.Positive(t, r.Rate.Hits, path)
 		_, err = a.Checkers.CheckSignature(r.Finding)
 		assert.NoError(t, err, path)
 	}

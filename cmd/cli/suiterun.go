@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +22,6 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
-	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -158,7 +158,7 @@ func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
 	return []string{c.Read.Finding}, c.Read.Conditions()
 }
 
-// describeReproducers says what the reproducers of some test cases start, and warns of the test cases that may be weaker.
+// describeReproducers says what the reproducers of some test cases start, and warns of those that may be weakened.
 func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell) {
 	described := map[string]bool{}
 	for _, c := range cells {
@@ -167,27 +167,22 @@ func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell)
 		}
 		described[c.Class()] = true
 
-		run := reproducer.Flags(c.Flags).Merge(reproducer.Flags{"target": c.Target})
-		if c.Read.Workload != "" {
+		run := reproducer.Flags(c.Flags).Merge(reproducer.Flags{"target": c.Target, "fleet": c.Fleet})
+		if c.Read.Workload != "" || !slices.Contains([]string{"register", "(default)"}, c.Workload) {
 			run["workload"] = c.Workload
 		}
-		if c.Read.Nemesis != "" {
+		if c.Read.Nemesis != "" || !slices.Contains([]string{"mix", "(default)"}, c.Nemesis) {
 			run["nemesis"] = c.Nemesis
 		}
 		if starts := c.Read.With(run).Starts(); starts != nil && slices.Equal(starts, c.Read.Starts()) {
 			sayStarts(f.progress(cmd), *c.Read)
 		}
 
-		var warnings []string
-		if changed := c.Read.Changed(run); changed != nil {
-			warnings = append(warnings, fmt.Sprintf("it differs from its reproducer in %s, so it may miss %s",
-				prose.List(changed), c.Read.Finding))
+		if doubts := c.Read.Doubts(run); doubts != nil {
+			console.Warn(cmd.ErrOrStderr(), c.Class(), []string{fmt.Sprintf(
+				"it may miss %s, because %s; 'sunder repeat --measure' says how often a reproducer works",
+				c.Read.Finding, strings.Join(doubts, ", and "))})
 		}
-		if numbered := c.Read.NumberedPlaces(); numbered != nil {
-			warnings = append(warnings, fmt.Sprintf("after an edit of the server, %s may mean another statement; "+
-				"'sunder repeat --measure' writes the reproducer with lasting names", prose.List(numbered)))
-		}
-		console.Warn(cmd.ErrOrStderr(), c.Class(), warnings)
 	}
 }
 

@@ -8,8 +8,8 @@
 //     former ones; see [Names.FormerlyListed].
 //   - Is this the violation that a test looks for? A match makes the test fail, so one former signature is enough for
 //     [Names.Has], and a test of absence also counts what [IsVariant].
-//   - May two violations be one bug? [Related] only guesses. It groups findings and counts the hits of a reproducer, and
-//     never accepts anything.
+//   - May two violations be one bug? [Related] only guesses. It groups findings and counts the hits of a reproducer,
+//     and never accepts anything.
 package signature
 
 import (

@@ -240,7 +240,8 @@ func (a *Accept) Set(path string) error {
 			return fmt.Errorf("%s:%d: %w", path, line, err)
 		}
 		if slices.ContainsFunc([]string{e.Ticket, e.Reason, e.Obsolete}, saysNothing.MatchString) {
-			a.warnings = append(a.warnings, fmt.Sprintf("line %d: replace the placeholder or truth value with your own text", line))
+			a.warnings = append(a.warnings,
+				fmt.Sprintf("line %d: replace the placeholder or truth value with your own text", line))
 		}
 		a.tickets = append(a.tickets, t)
 	}

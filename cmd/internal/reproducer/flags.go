@@ -102,6 +102,8 @@ func (f Flags) parts(name string) []string {
 	return []string{value}
 }
 
+func (f Flags) sortedParts(name string) []string { return slices.Sorted(slices.Values(f.parts(name))) }
+
 // withParts is the inverse of [Flags.parts].
 func (f Flags) withParts(name string, parts []string) Flags {
 	joined := strings.Join(parts, ",")

@@ -9,12 +9,14 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"sort"
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
 
 const (
@@ -34,8 +36,8 @@ type Rate struct {
 	Tries int `yaml:"tries"` // all tries
 	// Fleet is where the nodes of those tries ran.
 	Fleet string `yaml:"fleet,omitempty"`
-	// Of is a checksum of the finding, the steps and the settings of those tries. A rate counts only while that matches,
-	// and only on its fleet.
+	// Of is a checksum of the finding, the server, the steps and the settings of those tries. A rate counts only while
+	// that matches, and only on its fleet.
 	Of string `yaml:"of,omitempty"`
 	// Avoided names the known bugs whose triggers those tries left out, and that therefore are not needed.
 	Avoided []string `yaml:"avoided,omitempty"`
@@ -54,20 +56,26 @@ func (r Reproducer) WithRate(rate Rate) Reproducer {
 func (r Reproducer) IsMeasured() bool { return r.Rate.Tries > 0 && r.Rate.Of == r.checksum() }
 
 // checksum covers what its rate depends on, apart from the fleet. It is the same before and after the file is written,
-// wherever that is read, and whichever server it names.
+// and wherever that is read. Of its own server it covers only the name, because a fix may change that server in place.
 func (r Reproducer) checksum() string {
 	sum := sha256.New()
-	fmt.Fprintf(sum, "%q\n", r.Finding)
+	fmt.Fprintf(sum, "%q %q\n", r.Finding, r.Needs)
 
-	ignored := slices.Concat(runflag.With(runflag.Program|runflag.Checking), hostFlags, []string{"fleet"})
+	ignored := slices.Concat(runflag.With(runflag.Checking), hostFlags, []string{"fleet"})
 	settings := r.withoutSecrets().Settings().without(ignored...)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		for _, part := range slices.Sorted(slices.Values(settings.parts(name))) {
-			if runflag.Has(name, runflag.Path) {
-				part = filepath.Base(part)
+		parts := settings.sortedParts(name)
+		if runflag.Has(name, runflag.Path) {
+			parts = strings.Split(settings[name], ",")
+			for i, path := range parts {
+				parts[i] = filepath.Base(path)
+				if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !runflag.Has(name, runflag.Program) {
+					content, _ := yamlfile.Read(path) // its run reports a file that cannot be read
+					sum.Write(content)
+				}
 			}
-			fmt.Fprintf(sum, "%q %q\n", name, part)
 		}
+		fmt.Fprintf(sum, "%q %q\n", name, parts)
 	}
 
 	schedule := cmp.Or(r.Schedule, &Schedule{})
@@ -111,8 +119,8 @@ func (r Rate) Needed() int {
 // highestRate returns the highest rate at which some tries are all clean with a probability of mostLuck.
 func highestRate(clean int) float64 { return 1 - math.Pow(mostLuck, 1/float64(clean)) }
 
-// Measure makes fresh tries of some ways to show one finding, in turn: at least least of them, and up to most while they
-// have few hits. It returns their rate, and the last hit.
+// Measure makes fresh tries of some ways to show one finding, in turn: at least least of them, and up to most while
+// they have few hits. It returns their rate, and the last hit.
 //
 // A try that ctx cuts short counts as a miss. Misses take longer than hits, so leaving it out would raise the rate.
 func (t *Tester) Measure(ctx context.Context, ways []Reproducer, least, most int) (rate Rate, hit Try, err error) {

@@ -49,7 +49,8 @@ schedule:
 		{"stale-read", "lost-write", false},
 		{`"a=1,b=2"`, "[b=2, a=1]", true},
 		{"for 1s", "for  1s # a comment", true},
-		{"v3.7.5", "v3.7.6", true},
+		{"v3.7.5", "v3.7.6", false},
+		{"nodes: 3", "nodes: 3, bug: other", false},
 	} {
 		edited := read(strings.Replace(text, c.old, c.changed, 1))
 		edited.Rate = measured.Rate
@@ -86,4 +87,25 @@ func TestARareBugIsMeasuredUntilItHasHits(t *testing.T) {
 	rate, _, err := tester.Measure(t.Context(), []Reproducer{{Finding: finding}}, FreshTries, 100)
 	require.NoError(t, err)
 	require.Equal(t, "3 of 30 tries", rate.String())
+}
+
+func TestARateBelongsToTheContentOfItsFiles(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "consul.hcl"), "a = 1")
+	r, err := Read(writeFile(t, filepath.Join(dir, File), "finding: a/b\nflags: {server-config: consul.hcl}"))
+	require.NoError(t, err)
+	r = r.WithRate(Rate{Hits: 5, Tries: 5, Fleet: "netns"})
+	require.Empty(t, r.Doubts(r.RunFlags("").with("fleet", "auto")))
+
+	writeFile(t, filepath.Join(dir, "consul.hcl"), "a = 2")
+	require.False(t, r.IsMeasured())
+	require.Equal(t, []string{
+		"it differs from its reproducer in --consistency-model, --target-flag and --fleet",
+		"its reproducer was edited after its rate was measured",
+	}, r.Doubts(r.RunFlags("").Merge(Flags{"fleet": "docker", "target-flag": "a=1", "consistency-model": "sequential"})))
+}
+
+func TestOnlyABuiltInExampleIsTrusted(t *testing.T) {
+	require.Empty(t, Reproducer{Target: "example:galera"}.Starts())
+	require.Equal(t, []string{"the target file example:t.yaml"}, Reproducer{Target: "example:t.yaml"}.Starts())
 }

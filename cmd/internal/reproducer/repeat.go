@@ -127,14 +127,22 @@ func (a *Answer) conclude(rate Rate, last Try) {
 	}
 }
 
-// Control makes one try without the faults of a reproducer. If that is a hit too, the server has a bug that needs no
-// faults, which is probably another one. A reproducer without faults needs no such try.
-func (t *Tester) Control(ctx context.Context, r Reproducer) (Try, error) {
+// Control makes a few tries without the faults of a reproducer, and returns the first that is a hit or has no verdict.
+// A hit shows a bug that needs no faults, which is probably another one. A reproducer without faults needs no control.
+func (t *Tester) Control(ctx context.Context, r Reproducer) (_ Try, doubtful bool, _ error) {
+	const controlTries = 3
 	if r.Nemesis == "none" {
-		return Try{}, nil
+		return Try{}, false, nil
 	}
+
 	r.Schedule = nil
-	try, err := t.Try(ctx, r.With(r.Settings().without(faultFlags...).with("nemesis", "none")))
-	t.say("try without faults: %s", try)
-	return try, err
+	r = r.With(r.Settings().without(faultFlags...).with("nemesis", "none"))
+	for range controlTries {
+		try, err := t.Try(ctx, r)
+		t.say("try without faults: %s", try)
+		if err != nil || try.Hit != "" || !try.Judged {
+			return try, true, err
+		}
+	}
+	return Try{}, false, nil
 }

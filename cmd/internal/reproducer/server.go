@@ -10,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // This file combines a reproducer with what its user chooses. A reproducer is made to be passed on, so it never decides
@@ -36,7 +37,7 @@ func systemOf(target string) string {
 // Starts names what its own server is, unless sunder supplies that: a target file, a working tree, a program or an
 // image. Any of those can run whatever it likes.
 func (r Reproducer) Starts() (all []string) {
-	if targetset.IsFile(r.Target) && !strings.HasPrefix(r.Target, targetset.ExamplePrefix) {
+	if targetset.IsFile(r.Target) && !targetset.IsExample(r.Target) {
 		all = append(all, "the target file "+r.Target)
 	}
 	for _, flag := range []string{"source", "program", "image"} {
@@ -72,8 +73,11 @@ func (r Reproducer) targetFor(given string) (string, error) {
 	switch {
 	case given == "" && (Reproducer{Target: r.Target}).Starts() != nil:
 		return "", fmt.Errorf("the reproducer's target file %s could start any program; name a target file instead", r.Target)
-	case given != "" && !targetset.IsFile(given) && systemOf(given) != r.System():
+	case targetset.IsFile(given):
+	case given != "" && systemOf(given) != r.System():
 		return "", fmt.Errorf("the reproducer is for %s", r.System())
+	case strings.Contains(r.Target, ",") && !strings.Contains(given, ","):
+		return "", fmt.Errorf("the reproducer mixes versions; name two in the target, as in %s", r.Target)
 	}
 	return cmp.Or(given, r.System()), nil
 }
@@ -96,19 +100,31 @@ func (f Flags) Merge(other Flags) Flags {
 	return merged
 }
 
-// Changed returns the names of the flags with which a run differs from the reproducer in its load, its faults or the
-// settings of its server. Such a run may be less likely to show the finding.
-func (r Reproducer) Changed(run Flags) (names []string) {
+// Doubts says why a run with some flags may be less likely to show the finding than the reproducer's tries were.
+func (r Reproducer) Doubts(run Flags) (doubts []string) {
 	own := r.RunFlags(r.path)
+	var changed []string
 	for _, name := range slices.Sorted(maps.Keys(run.without(slices.Concat(serverFlags, hostFlags)...))) {
-		isMissing := func(part string) bool { return !slices.Contains(run.parts(name), part) }
-		differs := own[name] != run[name]
-		if runflag.Has(name, runflag.Pairs) {
-			differs = slices.ContainsFunc(own.parts(name), isMissing)
-		}
-		if differs && name != "seed" && runflag.Has(name, runflag.Load|runflag.Faults|runflag.Server) {
-			names = append(names, "--"+name)
+		matters := name != "seed" && name != "fleet" && !runflag.Has(name, runflag.Checking|runflag.Output)
+		if matters && !slices.Equal(own.sortedParts(name), run.sortedParts(name)) {
+			changed = append(changed, "--"+name)
 		}
 	}
-	return names
+	if targetset.IsFile(run["target"]) && !targetset.IsFile(r.Target) {
+		changed = append(changed, "--target")
+	}
+	if r.Rate.Fleet != "" && run["fleet"] != "auto" && run["fleet"] != r.Rate.Fleet {
+		changed = append(changed, "--fleet")
+	}
+
+	if changed != nil {
+		doubts = append(doubts, "it differs from its reproducer in "+prose.List(changed))
+	}
+	if r.Rate.Of != "" && !r.IsMeasured() {
+		doubts = append(doubts, "its reproducer was edited after its rate was measured")
+	}
+	if numbered := r.NumberedPlaces(); numbered != nil {
+		doubts = append(doubts, prose.List(numbered)+" may mean another statement after an edit of the server")
+	}
+	return doubts
 }

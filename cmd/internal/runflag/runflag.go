@@ -72,8 +72,8 @@ var table = map[string]Meaning{
 
 	"check-memory check-timeout engine no-tap": Checking,
 	"expect fail-fast fail-fast-on profile":    NotStored,
-	"dry-run format out quiet":                 Output | NotStored,
-	"detach lesson verbose pinned-source":      Output,
+	"dry-run format out quiet pinned-source":   Output | NotStored,
+	"detach lesson verbose":                    Output,
 }
 
 // Has reports whether a flag has any of the properties. A flag without a row is a part of the server, so that an

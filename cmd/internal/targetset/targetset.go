@@ -28,11 +28,16 @@ func IsFile(value string) bool {
 	return slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(value)) || strings.HasPrefix(value, ExamplePrefix)
 }
 
+// IsExample reports whether a value names a target file that comes with sunder. With an extension, it is a path.
+func IsExample(value string) bool {
+	return strings.HasPrefix(value, ExamplePrefix) && filepath.Ext(value) == ""
+}
+
 // Find resolves a value of --target: a name with optional versions, such as "etcd@v3.6.5", or the path of a
 // target description.
 func (s Set) Find(value string) (name string, versions []string, entry target.Entry, err error) {
-	if example, ok := strings.CutPrefix(value, ExamplePrefix); ok && s.Describe != nil && filepath.Ext(value) == "" {
-		name, entry, err = s.describeExample(example)
+	if IsExample(value) && s.Describe != nil {
+		name, entry, err = s.describeExample(strings.TrimPrefix(value, ExamplePrefix))
 		return name, []string{""}, entry, err
 	}
 	if s.IsFile(value) {

@@ -120,7 +120,9 @@ func (r *Row) putFirst(chosen func(Finding) bool) {
 
 // isHit reports whether a finding has a fresh hit, other than in a release that lacks the row's fix.
 func (r Row) isHit(f Finding) bool {
-	return slices.ContainsFunc(f.fresh(), func(h Hit) bool { return r.State != Settled || !r.Claim.lacksFix(h.Run.Server) })
+	return slices.ContainsFunc(f.fresh(), func(h Hit) bool {
+		return r.State != Settled || !r.Claim.lacksFix(h.Run.Server)
+	})
 }
 
 // maxCounted limits [Finding].Counted.

@@ -189,7 +189,7 @@ func (s *Source) addTry(run *Run, r Row) {
 }
 
 // lend gives a reproducer to the sources whose own examples have never shown the bug again. Its rate holds only for the
-// deployment that measured it. If a borrower shows the bug while the reproducer does not, it gets an example of its own.
+// deployment that measured it. If a borrower shows the bug while the reproducer does not, it gets its own example.
 func (r *Row) lend() {
 	k := slices.IndexFunc(r.Sources, func(s Source) bool { return s.Example.Measured && s.RepeatHits > 0 && !s.Unusable })
 	if k < 0 {
