@@ -29,7 +29,7 @@ func (t *Target) API() history.API {
 			},
 			"lease/read": read,
 			"lease/grant": {
-				Request: `Lease.LeaseGrant {ID: 2^48+{value}, TTL}; KV.Txn {compare: create_revision("{key}") = 0, ` +
+				Request: `Lease.LeaseGrant {ID: 2^48+{value}, TTL: {ttl}}; KV.Txn {compare: create_revision("{key}") = 0, ` +
 					`success: Put {key: "{key}", value: "{value}", lease: 2^48+{value}}}`,
 				Answer: "{succeeded: true}; {result}",
 			},

@@ -6,6 +6,7 @@ package bugreport
 
 import (
 	"bufio"
+	"cmp"
 	"embed"
 	"fmt"
 	"io"
@@ -85,7 +86,7 @@ func (r Report) Write(w io.Writer) error {
 	for _, e := range events(h, data.Finding) {
 		data.Events = append(data.Events, line(h, data.Test, e))
 	}
-	data.Logs = withoutRepeats(page.StoryLogs(r.Dir, h, data.Story, data.Finding.Nodes))
+	data.Logs = withoutRepeats(page.StoryLogs(r.Dir, h, data.Story, data.involved()))
 	return layout.ExecuteTemplate(w, "issue.md.tmpl", data)
 }
 
@@ -144,8 +145,23 @@ func (i issue) Part(name string) (string, error) {
 	return strings.TrimSpace(b.String()), err
 }
 
-// Describe is [Step] with its time, and the files and lines of the failpoints that the run has recorded.
+// Leader returns the member that the steps assume to lead, or "" if they assume none or several.
+func (i issue) Leader() (leader string) {
+	for _, s := range i.Steps {
+		if leader = cmp.Or(leader, s.Leader); s.Leader != "" && s.Leader != leader {
+			return ""
+		}
+	}
+	return leader
+}
+
+// Describe is [Step] with its time, and the files and lines of the failpoints that the run has recorded. The layout
+// names a common leader above the steps. Only the first step may call it the leader, because any step can depose it.
 func (i issue) Describe(s fault.Scheduled) string {
+	actsOnLeader := len(s.Fault.Deeds) > 0 && slices.Contains(s.Fault.Deeds[0].Nodes, s.Leader)
+	if isFirst := s.Fault == i.Steps[0].Fault; i.Leader() != "" && (!isFirst || !actsOnLeader) {
+		s.Leader = ""
+	}
 	line := fmt.Sprintf("%s: %s.", start(s), describe(i.Test.Target, s, i.Faults))
 	if s.Until != nil {
 		line += " End this " + start(fault.Scheduled{When: s.Until}) + ", if that is sooner."

@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/reportstest"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 // store writes a run into a new directory.
@@ -134,7 +135,7 @@ func TestReport(t *testing.T) {
 	text := write(t, r)
 	for _, want := range []string{
 		"# `consul@v1.22.7`: stale read\n", "**4 of 5**", "3 members", "40 concurrent clients", "5 times as fast",
-		"raft_multiplier=1", "autopilot.min_quorum: 3", "flags:\n  rate: 2000", "every 3s", "- At 1s: hold a goroutine of n2",
+		"raft_multiplier=1", "autopilot.min_quorum: 3", "flags:\n  rate: 2000", "every 3s", "- At 1s: hold the next",
 		"consul.revoke.1 (leader.go:7)", "The hold is necessary.", "n2: entering leader state",
 		"**Failpoint:** needed", "had a configuration file",
 	} {
@@ -151,27 +152,52 @@ func TestReport(t *testing.T) {
 
 func TestReportInTheServersTerms(t *testing.T) {
 	b := newRun(t, history.Test{
-		Workload: "register", Options: map[string]string{"rate": "2000"},
+		Workload: "register", Options: map[string]string{"rate": "2000", "keys": "10", "lease-ttl": "2s"}, Speed: 5,
 		Libraries: map[string]string{"example.com/raft": "v1.7.3", "example.com/absent": ""},
 		Build:     map[string]string{"program_from": "built by sunder from example.com/db", "os": "linux/amd64"},
 		Launches:  []history.Launch{{Node: "n1", Command: []string{"/cache/db", "-hcl=a = 1"}, Env: []string{"A=b"}}},
 		API: history.API{
 			Promises: map[string]string{"linear": "Every read has ?consistent."},
 			Calls: map[string]history.Exchange{
-				"register/read": {Request: "GET /{key}?consistent&token=hunter2", Answer: "200, Value {result}"},
+				"register/read": {Request: "GET /{key}?consistent&token=hunter2", Answer: "200, Value {result}, TTL {ttl}"},
 			},
 		},
 	})
-	text := write(t, staleRead(t, b, "k", "1", "error at port 1", "error at port 22", "error at port 3", "elected"))
+	text := write(t, staleRead(t, b, "k", "1", "error at port 1", "error at port 22", "error at port 3", `{"won":1,}`))
 	for _, want := range []string{
 		"Calls are linearizable", "Every read has ?consistent.", "`example.com/raft v1.7.3`", "instrumented build",
 		"`linux/amd64`", "`2000` calls a second", "**Failpoint:** none", "A=b \\\n  db \\\n  '-hcl=a = 1'\n",
 		"client 1 -> n2: GET /k?consistent&token=[secret]\n", `client 1 <- n2: 200, Value "1"`, `"f":"write"`,
-		"error at port 1\n  [and 2 more like it]\n", "elected",
+		"error at port 1\n  [and 2 more like it]\n", `{"won":1}`, "on `10` keys", "TTL 10\n", "Client numbers",
 	} {
 		require.Contains(t, text, want)
 	}
 	require.NotContains(t, text, "absent")
+}
+
+func TestInvolvedMembers(t *testing.T) {
+	i := issue{Story: &story.Story{Facts: []story.Fact{{Index: 3}}}, Notes: &history.Notes{
+		Faults: []history.Fault{{Took: history.Impact{Frozen: []string{"held"}}}},
+		Claims: []history.Said[history.Claim]{{Index: 1, Node: "old"}, {Index: 2, Node: "lost"}, {Index: 3, Node: "won"}},
+	}}
+	require.Empty(t, i.involved())
+	i.Finding.Nodes = []string{"called"}
+	require.ElementsMatch(t, []string{"called", "held", "won", "lost"}, i.involved())
+}
+
+func TestNamesOfKnownBugs(t *testing.T) {
+	for want, bug := range map[string]history.KnownBug{
+		"That is an upstream reference.":       {Ref: "db#7"},
+		"known upstream. For the cause":        {Ref: "db/late"},
+		"upstream issue: `what remains of #7`": {ID: "db/late", Ref: "what remains of #7"},
+	} {
+		b := newRun(t, history.Test{})
+		f := checking.NewFinding(checking.Anomaly{Name: checking.BrokenWatch}, "", checking.Evidence{Index: 1})
+		f.Signature = "watch/broken-watch"
+		f.Known = &bug
+		dir := store(t, &b.History, []checking.Result{{Checker: "watch", Tolerated: []checking.Finding{f}}})
+		require.Contains(t, write(t, Report{Dir: dir, Signature: f.Signature}), want)
+	}
 }
 
 // The calls keep fields that no sentence mentions, also if they timed out, and the finding was tolerated.

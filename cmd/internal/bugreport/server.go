@@ -9,9 +9,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 // line returns an event as a request or an answer in the server's API, or as it was recorded if that is unknown.
@@ -31,7 +33,11 @@ func line(h *history.History, test history.Test, e history.Event) string {
 	if json.Unmarshal(value, &pair) == nil && len(pair) == 2 {
 		old, value = pair[0], pair[1]
 	}
-	fill := strings.NewReplacer("{key}", call.Key, "{value}", string(value), "{old}", string(old),
+	ttl := "unknown" // "{ttl}" is the TTL of the workload lease, in seconds of the members' clocks
+	if d, err := time.ParseDuration(test.Options["lease-ttl"]); err == nil {
+		ttl = fmt.Sprint(int(d.Seconds() * float64(max(test.Speed, 1))))
+	}
+	fill := strings.NewReplacer("{key}", call.Key, "{value}", string(value), "{old}", string(old), "{ttl}", ttl,
 		"{result}", string(e.Value), "{version}", fmt.Sprint(e.Stamp.Version), "{revision}", fmt.Sprint(e.Stamp.Revision))
 
 	arrow, text := "<-", fill.Replace(exchange.Answer)
@@ -72,6 +78,27 @@ func (i issue) UsedFailpoints() bool {
 	})
 }
 
+// involved returns the members whose logs are quoted: those of the finding, those in which a fault held a goroutine,
+// and the winner and the previous leader of each election in the story. An empty result stands for all members.
+func (i issue) involved() []string {
+	if len(i.Finding.Nodes) == 0 {
+		return nil
+	}
+	nodes := slices.Clone(i.Finding.Nodes)
+	for _, f := range i.Faults {
+		nodes = append(nodes, f.Took.Frozen...)
+	}
+	for n, claim := range i.Claims {
+		if slices.ContainsFunc(i.Story.Facts, func(f story.Fact) bool { return f.Index == claim.Index }) {
+			nodes = append(nodes, claim.Node, i.Claims[max(n-1, 0)].Node)
+		}
+	}
+	return nodes
+}
+
+// lastComma matches the comma that remains in a line of JSON whose last field, the timestamp, was removed.
+var lastComma = regexp.MustCompile(`,\s*}$`)
+
 var number = regexp.MustCompile(`\b\d+`)
 
 // withoutRepeats keeps the first of consecutive log lines that begin alike, apart from their numbers.
@@ -83,7 +110,7 @@ func withoutRepeats(lines []string) (kept []string) {
 		for n < len(lines) && beginning(lines[n]) == beginning(lines[0]) {
 			n++
 		}
-		kept = append(kept, lines[0])
+		kept = append(kept, lastComma.ReplaceAllString(lines[0], "}"))
 		if n > 1 {
 			kept = append(kept, fmt.Sprintf("  [and %d more like it]", n-1))
 		}

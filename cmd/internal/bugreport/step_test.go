@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
@@ -36,8 +37,11 @@ func TestStep(t *testing.T) {
 				"also defragment the database of n2, as with 'etcdctl defrag'"},
 		{"etcd", `"deed":"freeze","nodes":["n1"],
 			"with":{"goroutines":2,"caught":{"n1":["a.F.1","a.G.2"]},"exact":true,"draw":3,"prefer":["b"]}`,
-			"hold up to 2 goroutines of n1 (the leader) at the failpoint a.F.1 and a.G.2 for 1.5s, " +
-				"while the rest of the process runs"},
+			"hold up to 2 goroutines of n1 (the leader) to reach the failpoint a.F.1 and a.G.2, once, " +
+				"for 1.5s from then on, while the rest of the process runs"},
+		{"etcd", `"deed":"freeze","nodes":["n1"],"with":{"caught":{"n1":["a.F.1"]},"delay":"1s","during":"compact"}`,
+			`hold the next goroutine of n1 (the leader) to reach the failpoint a.F.1 during "compact", once, ` +
+				"for 1.5s from then on, while the rest of the process runs"},
 		{"etcd", `"deed":"crash-at","nodes":["n1","n2"],"with":{"caught":{"n1":"a.F.1","n2":"a.G.2"},"for":"5ms"}`,
 			"stop a goroutine of n1 (the leader) and n2 at the failpoint a.F.1 on n1 and a.G.2 on n2, " +
 				"kill the process with SIGKILL 5ms later, and start them again after 1.5s"},
@@ -52,6 +56,22 @@ func TestStep(t *testing.T) {
 	} {
 		require.Equal(t, c.want, Step(c.target, step(t, c.action)))
 	}
+}
+
+func TestACommonLeaderIsNamedOnce(t *testing.T) {
+	r := staleRead(t, newRun(t, history.Test{}), "k", "1")
+	r.Steps = []fault.Scheduled{
+		step(t, `"deed":"delay","links":[{"from":"n2","to":"n1"}]`), step(t, `"deed":"move-leader","nodes":["n1"]`),
+	}
+	text := write(t, r)
+	require.Contains(t, text, "`n1` is the member that leads when the steps begin")
+	require.Contains(t, text, "`tc netem`")
+	require.NotContains(t, text, "the leader)")
+
+	r.Steps[1].Leader = "n2"
+	text = write(t, r)
+	require.NotContains(t, text, "when the steps begin")
+	require.Contains(t, text, "(n2 is the leader)")
 }
 
 func TestStart(t *testing.T) {
