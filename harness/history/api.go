@@ -9,7 +9,8 @@ type API struct {
 }
 
 // An Exchange is a request and its answer. In both, "{key}" and "{value}" stand for those of the invocation, "{old}"
-// for what a compare-and-set expects, and "{result}", "{version}" and "{revision}" for those of the completion.
+// for what a compare-and-set expects, and "{result}", "{version}" and "{revision}" for those of the completion. "{ttl}"
+// stands for the TTL of a lease.
 type Exchange struct {
 	Request string `json:"request"`          // what the client sends
 	Answer  string `json:"answer"`           // the answer if the call succeeds

@@ -171,8 +171,12 @@ func windowOf(path, node string, test history.Test, from, to time.Duration) (lin
 // timeless removes the timestamp from a line. The page shows the time since the start of the run instead.
 func timeless(line []byte) string {
 	if i := namedTime.FindIndex(line); i != nil {
-		rest := bytes.TrimPrefix(line[i[1]:], []byte(","))
-		return string(line[:i[0]]) + string(rest)
+		before := line[:i[0]]
+		after, hasComma := bytes.CutPrefix(line[i[1]:], []byte(","))
+		if !hasComma && bytes.HasPrefix(after, []byte("}")) { // it was the last field
+			before = bytes.TrimRight(before, ", ")
+		}
+		return string(before) + string(after)
 	}
 	if i := history.Timestamp.FindIndex(line); i != nil && i[0] == 0 {
 		return string(bytes.TrimLeft(line[i[1]:], " "))

@@ -163,7 +163,7 @@ func TestReportInTheServersTerms(t *testing.T) {
 			},
 		},
 	})
-	text := write(t, staleRead(t, b, "k", "1", "error at port 1", "error at port 22", "error at port 3", `{"won":1,}`))
+	text := write(t, staleRead(t, b, "k", "1", "error at port 1", "error at port 22", "error at port 3", `{"won":1}`))
 	for _, want := range []string{
 		"Calls are linearizable", "Every read has ?consistent.", "`example.com/raft v1.7.3`", "instrumented build",
 		"`linux/amd64`", "`2000` calls a second", "**Failpoint:** none", "A=b \\\n  db \\\n  '-hcl=a = 1'\n",

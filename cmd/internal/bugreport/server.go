@@ -96,9 +96,6 @@ func (i issue) involved() []string {
 	return nodes
 }
 
-// lastComma matches the comma that remains in a line of JSON whose last field, the timestamp, was removed.
-var lastComma = regexp.MustCompile(`,\s*}$`)
-
 var number = regexp.MustCompile(`\b\d+`)
 
 // withoutRepeats keeps the first of consecutive log lines that begin alike, apart from their numbers.
@@ -110,7 +107,7 @@ func withoutRepeats(lines []string) (kept []string) {
 		for n < len(lines) && beginning(lines[n]) == beginning(lines[0]) {
 			n++
 		}
-		kept = append(kept, lastComma.ReplaceAllString(lines[0], "}"))
+		kept = append(kept, lines[0])
 		if n > 1 {
 			kept = append(kept, fmt.Sprintf("  [and %d more like it]", n-1))
 		}
