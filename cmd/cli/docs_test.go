@@ -85,7 +85,7 @@ func TestFilesInDocs(t *testing.T) {
 	schedule := func(path string) error { _, err := a.Nemeses.ReadSchedule(path); return err }
 	readers := map[string]func(path string) error{ // by a pattern that identifies the kind of file
 		`(?m)^runs:`:             func(path string) error { _, err := a.readSuite(path); return err },
-		`^findings:`:             new(checkflags.Accept).Set,
+		`^findings:\n`:           new(checkflags.Accept).Set,
 		`^(every: .*\n)?faults:`: schedule,
 		`^{"version": 1`:         schedule,
 		`^{"at":`: func(path string) error {

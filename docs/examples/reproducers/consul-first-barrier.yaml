@@ -29,3 +29,4 @@ schedule: # it does not repeat, because the next election ends the outage
     # Just before the hold ends, ask it to hand over to a server that cannot answer.
     - at 2s pause n3 for 2s while n1 leads
     - {at: 2400ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n2], with: {to: n3}}]}}
+rate: {hits: 5, tries: 5, fleet: netns, of: sumd629680a4c}

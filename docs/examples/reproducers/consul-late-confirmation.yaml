@@ -21,3 +21,4 @@ schedule:
         deeds: [{deed: delay, links: [{from: n2, to: n1}, {from: n3, to: n1}], with: {by: 200ms}}]
     # Its successor commits while some of them are on their way.
     - {at: 2s, for: 100ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
+rate: {hits: 5, tries: 5, fleet: netns, of: sume890df1661}

@@ -22,3 +22,4 @@ schedule: # the run ends by making each server lead in turn
     - {at: 1300ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     # Depose the leader before that server answers.
     - at 1800ms hold:isolate n1 for 1200ms while n1 leads
+rate: {hits: 2, tries: 5, fleet: netns, of: sumf72276020d}

@@ -25,3 +25,4 @@ schedule:
     # Meanwhile, transfer the leadership to n2, and back.
     - {at: 1100ms, for: 100ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     - {at: 1500ms, for: 100ms, leader: n2, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n2], with: {to: n1}}]}}
+rate: {hits: 5, tries: 5, fleet: netns, of: sumcfbda88531}

@@ -17,3 +17,4 @@ schedule:
     - {at: 2s, for: 1500ms, leader: n1, fault: {family: slow-disk, deeds: [{deed: slow-syncs, nodes: [n2], with: {by: 300ms}}]}}
     - at 2300ms large-entry n1 for 10ms while n1 leads
     - at 3100ms kill n2 for 100ms while n1 leads
+rate: {hits: 5, tries: 5, fleet: netns, of: sum5c3b6fb641}

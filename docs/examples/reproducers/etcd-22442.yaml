@@ -17,3 +17,4 @@ schedule:
     - at 3300ms kill n1,n2,n3 for 300ms # or waiting requests would lengthen the new leader's log
     - at 9s kill n1,n2,n3 for 300ms
     - at 12s kill n1,n2,n3 for 300ms # in case the last entry was not in a snapshot yet
+rate: {hits: 1, tries: 5, fleet: netns, of: suma86d7b1eb3}

@@ -38,3 +38,4 @@ schedule: # unlike a fault of a nemesis, a step that catches no keep-alive in on
       fault:
         family: failpoint
         deeds: [{deed: stall-at, nodes: [n1], with: {point: beforeCheckpointInLeaseRenew, for: 600ms}}]
+rate: {hits: 4, tries: 5, fleet: netns, of: sum4c8e6dfe50}

@@ -23,3 +23,4 @@ schedule: # it does not repeat, because the next election stops those timers
     # Meanwhile, make it the leader, and then n3.
     - {at: 1300ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     - {at: 1800ms, for: 10ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n2], with: {to: n3}}]}}
+rate: {hits: 5, tries: 5, fleet: netns, of: sum3e68e21ef9}

@@ -13,3 +13,4 @@ schedule:
   faults:
     - at 2s kill n2 for 4s while n1 leads # it then needs the leader's snapshot
     - at 9s lost-names n2 for 500ms while n1 leads
+rate: {hits: 5, tries: 5, fleet: netns, of: sumc60d4e0ff2}

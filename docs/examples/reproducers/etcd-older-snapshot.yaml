@@ -27,3 +27,4 @@ schedule:
     - at 4s isolate n2 for 4s while n1 leads # it then needs the leader's snapshot
     - at 8s idle for 6s # or it would take another snapshot
     - at 14500ms kill n2 for 500ms while n1 leads
+rate: {hits: 5, tries: 5, fleet: netns, of: sumb9ea9b6d8c}

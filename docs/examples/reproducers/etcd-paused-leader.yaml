@@ -9,3 +9,4 @@ flags:
   known-bugs: fail:etcd#15247
   nodes: 3
   time-limit: 30s
+rate: {hits: 5, tries: 5, fleet: netns, of: sum973e920e1f}

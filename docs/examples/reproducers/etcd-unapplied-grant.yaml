@@ -23,3 +23,4 @@ schedule:
     - at 3600ms large-entry n1,n2,n3 for 10ms while n1 leads
     - at 4000ms large-entry n1,n2,n3 for 10ms while n1 leads
     - at 4400ms large-entry n1,n2,n3 for 10ms while n1 leads
+rate: {hits: 5, tries: 5, fleet: netns, of: sumfc630915c2, avoided: ["etcd#22376"]}
