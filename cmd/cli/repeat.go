@@ -126,7 +126,8 @@ func (f *repeatFlags) open(cmd *cobra.Command, path string) ([]reproducer.Reprod
 		return run.Ways(seeded), nil
 	}
 
-	r, err := (&suiteFlags{app: f.app}).rules().ReadReproducer(path)
+	rules := (&suiteFlags{app: f.app}).rules()
+	r, err := reproducer.ReadChecked(path, rules.Flag, rules.Expect)
 	if err == nil && f.finding != "" {
 		r.Finding = f.finding
 		if _, err = f.Checkers.CheckSignature(f.finding); f.Checkers.CheckName(f.finding) == nil {

@@ -152,36 +152,38 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runne
 
 // soughtBy returns the finding that a test case must rule out, if it is the regression test of a reproducer.
 func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
-	if c.Read == nil || c.Expect != reports.ExpectValid {
+	if c.Reproducer == "" || c.Expect != reports.ExpectValid {
 		return nil, nil
 	}
-	return []string{c.Read.Finding}, c.Read.Conditions()
+	r, _ := reproducer.ReadStored(c.Reproducer) // it was read with the suite
+	return []string{r.Finding}, r.Conditions()
 }
 
 // describeReproducers says what the reproducers of some test cases start, and warns of those that may be weakened.
 func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell) {
 	described := map[string]bool{}
 	for _, c := range cells {
-		if c.Read == nil || described[c.Class()] {
+		if c.Reproducer == "" || described[c.Class()] {
 			continue
 		}
 		described[c.Class()] = true
+		r, _ := reproducer.Read(c.Reproducer) // it was read with the suite
 
 		run := reproducer.Flags(c.Flags).Merge(reproducer.Flags{"target": c.Target, "fleet": c.Fleet})
-		if c.Read.Workload != "" || !slices.Contains([]string{"register", "(default)"}, c.Workload) {
+		if r.Workload != "" || !slices.Contains([]string{"register", "(default)"}, c.Workload) {
 			run["workload"] = c.Workload
 		}
-		if c.Read.Nemesis != "" || !slices.Contains([]string{"mix", "(default)"}, c.Nemesis) {
+		if r.Nemesis != "" || !slices.Contains([]string{"mix", "(default)"}, c.Nemesis) {
 			run["nemesis"] = c.Nemesis
 		}
-		if starts := c.Read.With(run).Starts(); starts != nil && slices.Equal(starts, c.Read.Starts()) {
-			sayStarts(f.progress(cmd), *c.Read)
+		if starts := r.With(run).Starts(); starts != nil && slices.Equal(starts, r.Starts()) {
+			sayStarts(f.progress(cmd), r)
 		}
 
-		if doubts := c.Read.Doubts(run); doubts != nil {
+		if doubts := r.Doubts(run); doubts != nil {
 			console.Warn(cmd.ErrOrStderr(), c.Class(), []string{fmt.Sprintf(
 				"it may miss %s, because %s; 'sunder repeat --measure' says how often a reproducer works",
-				c.Read.Finding, strings.Join(doubts, ", and "))})
+				r.Finding, strings.Join(doubts, ", and "))})
 		}
 	}
 }

@@ -8,31 +8,15 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
-	"github.com/sunder-dev/sunder/reports"
 )
-
-// ReadReproducer reads a reproducer's file, or the one in a directory, and checks its finding and its flags.
-func (rules Rules) ReadReproducer(path string) (reproducer.Reproducer, error) {
-	r, err := reproducer.Read(path)
-	if err != nil {
-		return r, err
-	}
-	return r, r.Check(rules.Flag, func(finding string) error {
-		if !strings.Contains(finding, "/") { // a checker without signatures stands for its own
-			return rules.Expect(reports.ExpectInvalid + ":" + reports.Expectation(finding))
-		}
-		return rules.Expect("lacks:" + reports.Expectation(finding))
-	})
-}
 
 // addReproducer fills in the fields that an entry leaves to its reproducer, and returns its flags with the entry's own.
 // common has those of the suite.
 func (e *entry) addReproducer(rules Rules, common, own reproducer.Flags) (map[string]string, error) {
-	file, err := rules.ReadReproducer(e.Reproducer)
+	file, err := reproducer.ReadChecked(e.Reproducer, rules.Flag, rules.Expect)
 	if err != nil {
 		return nil, err
 	}
-	e.read = &file
 	e.Reproducer = file.Path()
 
 	// The suite may name the server and its hosts, and add pairs. In all else, the reproducer goes first.

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
@@ -40,8 +39,6 @@ type Cell struct {
 	Entry string
 	// Reproducer is the path of its entry's reproducer, if that has one.
 	Reproducer string
-	// Read is the content of that file, or nil.
-	Read *reproducer.Reproducer
 	// KeepsSeed says that Seed is the reproducer's own. It may choose the faults, so a suite's --seed does not change it.
 	KeepsSeed bool
 
@@ -151,7 +148,6 @@ type entry struct {
 	Expect reports.Expectation `yaml:"expect"`
 
 	keepsSeed bool // see [Cell.KeepsSeed]
-	read      *reproducer.Reproducer
 }
 
 // Rules validate the parts of a suite: each flag, each test case, and each expectation.
@@ -350,8 +346,7 @@ func (e entry) cells(
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
 						cells = append(cells, Cell{
-							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, e.read,
-							e.keepsSeed, varies,
+							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, e.keepsSeed, varies,
 						})
 					}
 				}

@@ -80,6 +80,7 @@
 //	PastHasher           comparing states during the run
 //	PartHasher           comparing further state, such as sessions
 //	VoterReporter        recording changes of the voters that the server makes itself
+//	PromotionDelayer     longer limits for a new member's vote, if its settings delay that
 //	LogCompactor         scenarios that force a snapshot transfer
 //	OperationLocator     searches that hold a server inside its operations, and the stacks of a call that hangs
 //	StorageReader        Raft's rules on disk

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 // A file may come from a stranger, so these limits add to those of package yamlfile. The reference states them.
@@ -95,18 +96,30 @@ func (r Reproducer) checkFlag(name string) error {
 // Path returns the file from which the reproducer was read, or "".
 func (r Reproducer) Path() string { return r.path }
 
-// Check returns the first mistake that a catalogue finds in a file, with its line. It skips the flags that name a
+// ReadChecked is [Read] with the checks of a catalogue, whose errors get their lines. It skips the flags that name a
 // server or its hosts, because the user may replace those.
-func (r Reproducer) Check(flag func(name, value string) error, finding func(string) error) error {
-	if err := finding(r.Finding); err != nil {
-		return r.wrap("finding", err)
+func ReadChecked(
+	path string, flag func(name, value string) error, expectation func(reports.Expectation) error,
+) (Reproducer, error) {
+	r, err := Read(path)
+	if err != nil {
+		return r, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.Flags.without(append(serverFlags, hostFlags...)...))) {
+
+	naming := "lacks:"
+	if !strings.Contains(r.Finding, "/") { // a checker without signatures stands for its own
+		naming = "invalid:"
+	}
+	if err := expectation(reports.Expectation(naming + r.Finding)); err != nil {
+		return r, r.wrap("finding", err)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(r.Flags.without(slices.Concat(serverFlags, hostFlags)...))) {
 		if err := flag(name, r.Flags[name]); err != nil {
-			return r.wrap("flags."+name, err)
+			return r, r.wrap("flags."+name, err)
 		}
 	}
-	return nil
+	return r, nil
 }
 
 func exists(path string) bool {

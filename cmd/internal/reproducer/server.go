@@ -17,7 +17,7 @@ import (
 // on which hosts something runs, and starts none of its programs if the user names a server.
 
 var (
-	serverFlags = slices.Clip(runflag.With(runflag.Program))
+	serverFlags = runflag.With(runflag.Program)
 	hostFlags   = []string{"attach", "hosts"}
 )
 

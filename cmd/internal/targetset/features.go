@@ -8,6 +8,7 @@ import (
 
 // optional embeds the optional interfaces of a target, so that reflection can list them.
 type optional struct {
+	target.APIReporter
 	target.Accelerable
 	target.Adaptive
 	target.Adviser

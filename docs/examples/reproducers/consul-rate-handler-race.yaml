@@ -7,3 +7,4 @@ nemesis: watch
 flags:
   known-bugs: fail:consul/rate-handler-race
 needs: [race-detector]
+rate: {hits: 1, tries: 3, fleet: netns, of: sumd045cd507a, avoided: [consul/late-confirmation, "hashicorp/raft#695", "hashicorp/raft#696"]}

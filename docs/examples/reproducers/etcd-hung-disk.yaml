@@ -10,3 +10,4 @@ flags:
   nodes: 3
   rate: 400
   time-limit: 30s
+rate: {hits: 1, tries: 3, fleet: netns, of: sumd2d6899dfc}

@@ -9,3 +9,4 @@ flags:
   rate: 500
   target-flag: snapshot-count=100
   time-limit: 40s
+rate: {hits: 4, tries: 5, fleet: netns, of: sum8113cdd954}
