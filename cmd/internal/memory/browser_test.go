@@ -30,7 +30,7 @@ func TestAnOldPageSaysSoInABrowser(t *testing.T) {
 		require.Equal(t, want, reportstest.Eval[string](t, p, `document.querySelector('header').className`))
 		header := reportstest.Eval[string](t, p, `document.querySelector('header').innerText`)
 		require.Equal(t, want == "unknown", strings.Contains(header, "This is old: night has not run for 3 days"), header)
-		require.Equal(t, 4, reportstest.Eval[int](t, p, `document.querySelectorAll('button.copy').length`))
+		require.Equal(t, 3, reportstest.Eval[int](t, p, `document.querySelectorAll('button.copy').length`), "its command, and two lines")
 		require.Empty(t, p.Wrong(url))
 	}
 }
