@@ -10,3 +10,4 @@ flags:
   known-bugs: fail:consul/retried-expiry
   nodes: 3
   time-limit: 90s
+rate: {hits: 3, tries: 3, fleet: netns, of: sum0180ddebda}
