@@ -105,11 +105,11 @@ flags: {nodes: 1, clients: 3, rate: 200, min-rate: 1, time-limit: 4s}
 schedule:
   every: 1s
   faults:
-    - at 200ms failpoint:crash:cached.cache.moved.1 n1 for 200ms
+    - at 200ms failpoint:crash:cached.cache.moved~c.mu.Lock n1 for 200ms
 rate: {hits: 5, tries: 5}
 `)
-	stdout := requireExit(t, skipCommit, "repeat", file, "--bisect", "-o", t.TempDir())
+	stdout := requireExit(t, child.Unknown, "repeat", file, "-o", t.TempDir())
 	t.Log(stdout)
 	require.Contains(t, stdout, "cannot tell")
-	require.Contains(t, stdout, "cached.cache.moved.1")
+	require.Contains(t, stdout, "cached.cache.moved~c.mu.Lock")
 }
