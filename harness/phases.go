@@ -110,12 +110,6 @@ func (r *runner) startPolls() {
 // startLoad starts the clients. They call until [runner.heal] stops them.
 func (r *runner) startLoad(ctx context.Context, endLoad func()) *loadPhase {
 	load := r.newLoadPhase(endLoad)
-	if r.test.RecordFailpoints {
-		load.background.add(r.guard.Background("the survey of failpoints", func(ctx context.Context) {
-			observe.SurveyFailpoints(ctx, r.record, r.cluster)
-		}))
-	}
-
 	r.status.enter(history.PhaseLoad)
 	r.ledger.Began = time.Now()
 	load.processes = r.cluster.Processes()
@@ -266,6 +260,12 @@ func (r *runner) examine(ctx context.Context, served bool) error {
 	if ctx.Err() == nil {
 		if err := r.disks.ReadAll(ctx); err != nil {
 			return err
+		}
+	}
+
+	if r.test.RecordFailpoints && len(r.test.OtherVersions) == 0 && ctx.Err() == nil { // versions differ in their blocks
+		if err := observe.SaveProfile(ctx, r.record, r.cluster, r.test.Dir); err != nil {
+			return fmt.Errorf("save the counters of blocks: %w", err)
 		}
 	}
 

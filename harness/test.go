@@ -85,7 +85,8 @@ type Test struct {
 	FailOnKnownBugs bool
 	// FailOnBugs does that only for the bugs with these IDs.
 	FailOnBugs []string
-	// RecordFailpoints adds to the history which failpoints the members have passed.
+	// RecordFailpoints adds to the history which failpoints the members have passed, and saves the counters of their
+	// blocks in the file failpoint.ProfileFile.
 	RecordFailpoints bool
 }
 

@@ -56,7 +56,7 @@ func newFreeze(tried Tried) Family {
 				return chooser.holdInOperation(ctx, in, nodes[0], s)
 			}
 			return freezeNodes(ctx, in, nodes, s)
-		})},
+		}), scheduler.StallAction: newStall(nil, nil)},
 		hints: scheduler.Hints{Tried: tried},
 	}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 		if slices.Contains(v.Avoid, target.StalledGoroutines) {

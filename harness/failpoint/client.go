@@ -1,6 +1,6 @@
 // Package failpoint stops servers at failpoints: places in their code where a pause or a crash is most likely to leave
-// an unexpected state. Package programs compiles a [Process] into a server, and a [Client] sets traps in it. Users need
-// it only to give a fleet failpoints.
+// an unexpected state. It also counts which blocks of their code run, in a [Profile]. Package programs compiles a
+// [Process] into a server, and a [Client] sets traps in it. Users need it only to give a fleet failpoints.
 package failpoint
 
 import (
@@ -18,8 +18,14 @@ import (
 //go:embed process.go
 var source string
 
-// Source returns the file that is compiled into servers: this package without its client.
+//go:embed counters.go
+var countersSource string
+
+// Source returns the file that is compiled into servers: this package without its client and its counters.
 func Source() string { return source }
+
+// CountersSource returns the file that is compiled into servers beside [Source], to count the passes of their blocks.
+func CountersSource() string { return countersSource }
 
 // Client controls the failpoints of one process.
 type Client struct{ http *http.Client }

@@ -57,6 +57,10 @@ type Trap struct {
 	// Trace is how long the process notes in [Point].Traced which failpoints, armed or not, such goroutines pass. The
 	// trace outlasts the trap, but ends when another one begins.
 	Trace time.Duration `json:"trace_ns,omitempty"`
+	// Blocks has a bit for each block of Program, as in [Profile], the lowest bit of a byte first. The trap also catches
+	// at those that are set, and reports the block's number in place of a name.
+	Program string `json:"program,omitempty"`
+	Blocks  []byte `json:"blocks,omitempty"`
 	// Stall is how long the goroutine is held. The rest of the process continues.
 	Stall time.Duration `json:"stall_ns,omitempty"`
 	// Hold holds the goroutine for as long as the trap is set, before Stall begins.
@@ -74,6 +78,8 @@ type Process struct {
 	mu    sync.Mutex
 	sites []*Site
 	traps []*setTrap
+	// armBlocks makes the blocks of a trap look for it. It is nil in a program without counters.
+	armBlocks func(*setTrap)
 }
 
 // setTrap is a trap that has caught nothing yet.
@@ -133,10 +139,15 @@ func (s *Site) Reach() (fail bool) {
 	if t == nil {
 		return false
 	}
+	t.hold(name)
+	return t.Fail
+}
+
+// hold reports where the trap has caught the calling goroutine, and returns when that may resume.
+func (t *setTrap) hold(name string) {
 	t.caught <- name
 	<-t.told // an error may end the process at once
 	time.Sleep(t.Stall)
-	return t.Fail
 }
 
 // stackFilter recognizes the goroutines that a [Trap].Inside describes.
@@ -180,6 +191,9 @@ func (p *Process) set(trap Trap) *setTrap {
 	if trap.Trace > 0 {
 		p.tracing.Store(t.filter)
 		time.AfterFunc(trap.Trace, func() { p.tracing.CompareAndSwap(t.filter, nil) })
+	}
+	if p.armBlocks != nil {
+		p.armBlocks(t)
 	}
 	p.traps = append(p.traps, t)
 	p.armed.Store(true)

@@ -27,6 +27,10 @@ type ActionKind struct {
 	// Maintenance says that the action is orderly, such as a graceful restart, so that reports do not count it as a
 	// failure. Operation implies it.
 	Maintenance bool
+	// Waits says that the action has no effect until some event, and that Do returns at that event. Its fault enters
+	// the history only then, so that checkers excuse nothing while it waits. A [Director] can withdraw it meanwhile, by
+	// healing it. If the event does not come, a director's fault ends without a trace.
+	Waits bool
 	// Takes returns the impact of an action while it is in effect. It must be pure, and refuse unknown settings.
 	Takes func(d Action) (Impact, error)
 	// Do carries out the action through in, which undoes it when the fault is healed. Do returns nil once the effect

@@ -69,7 +69,8 @@ type Active struct {
 	Fault Fault
 	// Since is when the fault took effect, counted from the start of the load. It is 0 until then.
 	Since time.Duration
-	// Changing says that the fault is being injected or healed. A request to heal it is ignored.
+	// Changing says that the fault is being injected or healed. A request to heal it is ignored, except as
+	// [ActionKind].Waits describes.
 	Changing bool
 	// Unconfirmed says that the injection has ended without an observed effect. The fault must still be healed.
 	Unconfirmed bool

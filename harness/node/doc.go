@@ -45,6 +45,7 @@
 //	FaultyDisk        NodeDisk       power failures, slow disks, I/O errors
 //	ClockSetter       NodeClock      clock faults
 //	FailpointSetter   NodeFailpoint  crashes and stalls at failpoints
+//	BlockCounter                     coverage, and stalls at blocks
 //	DiskCopier                       LocalDisks for a node on another machine
 //	ProgramReporter                  confirming a change of version without a quorum
 //	Process                          measuring whether the node waited for a CPU

@@ -99,6 +99,13 @@ type FailpointSetter interface {
 	SetTrap(ctx context.Context, trap failpoint.Trap) (wait func() (string, error), err error)
 }
 
+// BlockCounter is a node whose processes count the passes through each block of their code.
+type BlockCounter interface {
+	// Profile returns the counts of all processes that ran the node's latest program, even of those that were killed. It
+	// may leave out the table if known is the ID of that program.
+	Profile(ctx context.Context, known string) (failpoint.Profile, error)
+}
+
 // Stopper is a node that can shut down cleanly.
 type Stopper interface {
 	// Stop asks the node's process to end, and returns when it has, or when ctx ends.

@@ -26,7 +26,7 @@ func (r Recipe) ChangedFailpoints(base *Checkout) (names []string, err error) {
 		}
 	}
 	for _, p := range now.Packages {
-		if slices.Contains(before.Modules, p.Module) && !slices.Contains(before.Copied, p.Module) {
+		if !r.hasPointsIn(p) || slices.Contains(before.Modules, p.Module) && !slices.Contains(before.Copied, p.Module) {
 			continue
 		}
 		files, _, err := r.rewritten(now.path("."), p)

@@ -16,6 +16,7 @@ func rewritten(t *testing.T, text string) (string, []failpoint.Point) {
 	f, err := parseSource("m/wal.go", []byte(text), parser.ParseComments)
 	require.NoError(t, err)
 	newRewriter("wal").rewrite(f)
+	f.importHook()
 	return string(f.result()), f.points
 }
 
@@ -156,9 +157,11 @@ func TestWhichPackagesGetFailpoints(t *testing.T) {
 		{"a.b/tool", "agent/server/mock", ""},
 		{"a.b/library", "agent/server", ""},
 	} {
-		prefix, ok := r.pointPrefix(sourcePackage{Module: c.module, Dir: c.dir})
-		require.Equal(t, c.want, prefix)
-		require.Equal(t, c.want != "", ok)
+		p := sourcePackage{Module: c.module, Dir: c.dir}
+		require.Equal(t, c.want != "", r.hasPointsIn(p))
+		if c.want != "" {
+			require.Equal(t, c.want, p.prefix())
+		}
 	}
 	for module, want := range map[string]bool{
 		"go.etcd.io/bbolt": true, "github.com/dgraph-io/badger/v4": true, "github.com/cockroachdb/pebble": true,

@@ -77,7 +77,7 @@ func (r Recipe) Fingerprint() string {
 	plain.Licence = ""
 	all := fmt.Appendf(nil, "%s %#v", edition, plain)
 	if r.changed() {
-		all = fmt.Append(all, failpoint.Source(), hookSource, tableSource, limitsSource, switches)
+		all = fmt.Append(all, failpoint.Source(), failpoint.CountersSource(), hookSource, tableSource, limitsSource, switches)
 	}
 	source := ""
 	if c := r.Checkout; c != nil {

@@ -69,6 +69,13 @@ func (f *sourceFile) addImport(name, path string) {
 	f.insert(f.syntax.Name.End(), fmt.Sprintf("; import %s %q", name, path))
 }
 
+// importHook imports the hook, if a change has added a call of it.
+func (f *sourceFile) importHook() {
+	if len(f.splices) > 0 {
+		f.addImport(hookName, hookModule)
+	}
+}
+
 // addPoint records a failpoint, and returns the call that reaches it.
 func (f *sourceFile) addPoint(at token.Pos, point failpoint.Point) (call string) {
 	point.Source = fmt.Sprintf("%s:%d", f.name, f.offsets.PositionFor(at, false).Line)
@@ -95,9 +102,6 @@ func (f *sourceFile) result() (text []byte) {
 func (w *rewriter) rewrite(f *sourceFile) {
 	w.markWaits(f)
 	f.enableGofail()
-	if len(f.points) > 0 {
-		f.addImport(hookName, hookModule)
-	}
 }
 
 // gofailComment finds the gofail comments that a module's authors wrote. If a failpoint's variable is a string, the

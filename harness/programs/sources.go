@@ -78,9 +78,11 @@ func (b *build) change() error {
 	}
 	if b.hasPoints() {
 		modules = append(modules, b.mainPackage().Module)
-	}
-	if len(b.PointDirs) > 0 {
-		modules = append(modules, b.Module)
+		for _, p := range b.packages {
+			if b.countsBlocksOf(p.Module) {
+				modules = append(modules, p.Module)
+			}
+		}
 	}
 	slices.Sort(modules)
 	for _, module := range slices.Compact(modules) {

@@ -243,6 +243,18 @@ func (s *Service) Failpoints(id ContextID, points *[]failpoint.Point) error {
 	})
 }
 
+// Profile implements [node.BlockCounter].
+func (n *Node) Profile(ctx context.Context, known string) (failpoint.Profile, error) {
+	return Call[failpoint.Profile](ctx, n.agent(), "Node.Profile", known)
+}
+
+func (s *Service) Profile(known string, p *failpoint.Profile) error {
+	return s.with(func(n *nodehost.Node) (err error) {
+		*p, err = n.Profile(s.ctx, known)
+		return err
+	})
+}
+
 // TrapRequest is the argument of [Service.SetTrap].
 type TrapRequest struct {
 	Context ContextID

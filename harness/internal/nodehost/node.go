@@ -7,11 +7,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -23,8 +25,8 @@ import (
 
 // Config says what a node has besides its process.
 type Config struct {
-	// DataDir is the only directory that faults touch. Scratch is the prefix of the paths of the clock's page and of
-	// backups, and is outside DataDir.
+	// DataDir is the only directory that faults touch. Scratch is the prefix of the paths of the clock's page, of
+	// counters and of backups, and is outside DataDir.
 	DataDir, Scratch string
 	// Backing, if set, is an existing directory that stores the files of a disk that can fail, instead of DataDir. Such a
 	// disk needs room next to its directory, on the same file system.
@@ -59,10 +61,13 @@ type Node struct {
 	thread process.Thread
 	disk   faultyDisk   // nil if the node uses the machine's disk directly
 	clock  *clock.Clock // nil if it uses the machine's
+	// counters is the path of the file that has the passes of blocks. It is empty without failpoints.
+	counters string
 }
 
 // Features are the optional interfaces of a node that this package implements.
 type Features interface {
+	node.BlockCounter
 	node.ClockSetter
 	node.Corruptible
 	node.Dumper
@@ -99,16 +104,22 @@ func Open(c Config, p *process.Node, thread process.Thread, hooks Hooks) (_ *Nod
 		return nil, fmt.Errorf("clock of %s: %w", p.Name(), err)
 	}
 	if n.can(capability.NodeFailpoint) {
-		n.config.Env = append(n.config.Env, failpoint.Env+"="+c.Failpoints)
+		if n.counters, err = filepath.Abs(c.Scratch + ".counters"); err != nil {
+			return nil, err
+		}
+		n.config.Env = append(n.config.Env, failpoint.Env+"="+c.Failpoints, failpoint.CountersEnv+"="+n.counters)
 	}
 	return n, nil
 }
 
 func (n *Node) can(c capability.Name) bool { return slices.Contains(n.config.Can, c) }
 
-// Close kills the process and releases the resources. The files stay.
+// Close kills the process and releases the resources. The node's own files stay.
 func (n *Node) Close() error {
 	err := n.Kill(context.Background())
+	if n.counters != "" {
+		err = errors.Join(err, n.removeCounters())
+	}
 	if n.disk != nil {
 		err = errors.Join(err, n.disk.Close())
 	}
@@ -172,6 +183,27 @@ func (n *Node) failpoints() *failpoint.Client {
 // Failpoints implements [node.FailpointSetter].
 func (n *Node) Failpoints(ctx context.Context) ([]failpoint.Point, error) {
 	return n.failpoints().Points(ctx)
+}
+
+// Profile implements [node.BlockCounter].
+func (n *Node) Profile(_ context.Context, known string) (failpoint.Profile, error) {
+	p, err := failpoint.ReadCounters(n.counters, known)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("the server does not count its blocks: %w", capability.ErrUnsupported)
+	}
+	return p, err
+}
+
+// removeCounters removes the counters and their tables, which have megabytes.
+func (n *Node) removeCounters() (err error) {
+	dir, name := filepath.Split(n.counters)
+	files, _ := os.ReadDir(dir) // without the directory, there is nothing to remove
+	for _, f := range files {
+		if strings.HasPrefix(f.Name(), name) {
+			err = errors.Join(err, os.Remove(dir+f.Name()))
+		}
+	}
+	return err
 }
 
 // LiveStacks returns the stacks of a process that has failpoints, and leaves it running.

@@ -17,6 +17,8 @@ type directedDriver struct {
 	stream *faultStream
 	spec   fault.Stream
 	acting sync.WaitGroup
+	// withdrawals has a context.CancelFunc by the ID of each fault that is being injected. Only one that waits obeys it.
+	withdrawals sync.Map
 }
 
 // run carries out the director's moves until ctx ends. It holds a fault that has just taken effect for a moment longer,
@@ -56,13 +58,23 @@ func (d *directedDriver) run(ctx, whole context.Context) {
 func (d *directedDriver) start(ctx context.Context, m fault.Move) {
 	s := d.stream
 	ending := s.faults.claim(func(id int) bool { return slices.Contains(m.Heal, id) })
+	for _, id := range m.Heal {
+		if withdraw, ok := d.withdrawals.Load(id); ok {
+			withdraw.(context.CancelFunc)()
+		}
+	}
+
+	ctx, withdraw := context.WithCancel(ctx)
 	var starting *activeFault
 	if m.Start != nil {
 		starting = s.faults.open(d.spec.Name, *m.Start)
+		d.withdrawals.Store(starting.ID, withdraw)
 	}
 	s.env.Guard.Spawn(&d.acting, "the nemesis", func() {
+		defer withdraw()
 		if starting != nil {
 			s.inject(ctx, starting, d.spec.Deeds)
+			d.withdrawals.Delete(starting.ID)
 		}
 		if m.Rush != "" {
 			s.env.Rush(m.Rush)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -46,12 +47,20 @@ type Result struct {
 // inject applies a fault and records the outcome. The checkers take an unconfirmed fault into account.
 func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.ActionKinds) Result {
 	c, in, name := s.env.Cluster, s.env.Cluster.NewInjection(), f.Fault.Name()
-	ctx = context.WithoutCancel(ctx) // a fault that is only partly applied proves nothing
+	waits := onlyWaits(kinds, f.Fault)
+	if !waits {
+		ctx = context.WithoutCancel(ctx) // a fault that is only partly applied proves nothing
+	}
 	impact, err := kinds.Impact(f.Fault, slices.Concat(c.Nodes(), control.ExposedNames(c.Target, c.Companions)))
-	s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
-		ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
-		Orderly: new(orderly(kinds, f.Fault)), Step: s.step,
-	}, nil)
+	recordStart := sync.OnceFunc(func() {
+		s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
+			ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
+			Orderly: new(orderly(kinds, f.Fault)), Step: s.step,
+		}, nil)
+	})
+	if !waits {
+		recordStart()
+	}
 	if err == nil {
 		timeout := control.InjectTimeout
 		// A command or a clean shutdown can be slow, and others wait for it.
@@ -62,6 +71,13 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 		err = apply(injecting, kinds, in, f.Fault)
 		cancel()
 	}
+	ctx = context.WithoutCancel(ctx)
+	if waits && err != nil && s.randomized {
+		s.faults.close(f, in.Heal(ctx))
+		return Result{Unconfirmed: err}
+	}
+	recordStart()
+
 	outcome, evidenceErr := in.Summary()
 	outcome.ID = f.ID
 	if err = errors.Join(err, evidenceErr); err != nil {
@@ -139,4 +155,9 @@ func orderly(k fault.ActionKinds, f fault.Fault) bool {
 	return !slices.ContainsFunc(f.Deeds, func(d fault.Action) bool {
 		return !k[d.Kind].Maintenance && !k[d.Kind].Operation
 	})
+}
+
+// onlyWaits reports whether a fault is one action that waits for its chance; see [fault.ActionKind].Waits.
+func onlyWaits(k fault.ActionKinds, f fault.Fault) bool {
+	return len(f.Deeds) == 1 && k[f.Deeds[0].Kind].Waits
 }

@@ -45,11 +45,7 @@ func (a *adaptive) Next(r *rand.Rand, v fault.View) fault.Move {
 		if m, over := a.failover.next(a.Catalogue, v); !over {
 			return m
 		}
-		if a.failover.took > 0 {
-			// A failover takes more than one election timeout. The upper bound leaves a short run enough faults.
-			unit := max(minElection, min(a.failover.took*2/3, (v.Elapsed+v.Left)/20))
-			v.Timing = &history.Timing{Election: unit}
-		}
+		v.Timing = a.timing(v)
 	}
 	if a.long.active || !a.inner.busy() && a.long.begin(r, v) {
 		m, over := a.long.next(a.Catalogue, r, v)
@@ -59,6 +55,15 @@ func (a *adaptive) Next(r *rand.Rand, v fault.View) fault.Move {
 		a.inner.skip(v.Elapsed - a.long.began)
 	}
 	return a.inner.Next(r, v)
+}
+
+// timing returns the timing of the target, or else the measured one, or nil.
+func (a *adaptive) timing(v fault.View) *history.Timing {
+	if v.Timing != nil || a.failover.took == 0 {
+		return v.Timing
+	}
+	// A failover takes more than one election timeout. The upper bound leaves a short run enough faults.
+	return &history.Timing{Election: max(minElection, min(a.failover.took*2/3, (v.Elapsed+v.Left)/20))}
 }
 
 // minElection keeps faults long enough to be confirmed if a failover is almost immediate.

@@ -53,8 +53,10 @@ func Watch(c Catalogue) fault.Director {
 }
 
 // Search returns a scheduler for one run. Depending on the seed, it makes pairs of operations overlap, keeps the
-// leader, plays only rare scenarios, or is like [Watch].
-func Search(c Catalogue) fault.Director { return &search{Catalogue: c} }
+// leader, plays only rare scenarios, or is like [Watch]. Meanwhile it stalls goroutines in rare code.
+func Search(c Catalogue) fault.Director {
+	return &stalls{inner: &search{Catalogue: c}, ends: map[int]time.Duration{}, armed: map[string]time.Duration{}}
+}
 
 // withExplicit returns a catalogue that also offers the explicit families.
 func (c Catalogue) withExplicit() Catalogue {

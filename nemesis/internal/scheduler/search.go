@@ -19,6 +19,8 @@ type search struct {
 	writes     uint64
 	quietSince time.Duration
 	faulty     bool // the last view had a fault
+	// leftAlone says that the cluster seems stuck, and keepsLeader that the rest of the run has only mishaps.
+	leftAlone, keepsLeader bool
 }
 
 // A focus is what a run of a search does after its opening.
@@ -48,7 +50,7 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	if s.chosen == nil {
 		s.open(r, v)
 	}
-	if s.stuck(v) {
+	if s.leftAlone = s.stuck(v); s.leftAlone {
 		return fault.Move{Wait: time.Second, Until: []fault.Trigger{acknowledged}}
 	}
 
@@ -58,6 +60,13 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 		s.chosen.inner = s.pursue(r, v)
 	}
 	return s.chosen.Next(r, v)
+}
+
+// allowsStalls reports whether a stall would spoil nothing: neither the measurement of a failover, nor a hang or a
+// leader that the checkers have yet to see.
+func (s *search) allowsStalls(v fault.View) bool {
+	measured := s.chosen != nil && (!v.Adapt || v.Timing != nil || s.chosen.failover.done)
+	return measured && !s.leftAlone && !s.keepsLeader
 }
 
 // open begins the run.
@@ -81,6 +90,7 @@ func hasKnownQuorum(v fault.View) bool {
 func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	focus := rotation[v.Seed%Turns]
 	if focus == onMishaps && hasKnownQuorum(v) {
+		s.keepsLeader = true
 		return only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
 	}
 

@@ -1,0 +1,193 @@
+package scheduler
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/nemesis/internal/random"
+)
+
+// StallAction is the action that waits for a goroutine to enter a rare block of the server's code, and then holds it.
+const StallAction = "stall-block"
+
+// stalls adds stalls to the faults of a search, which does not see them. Its scenarios lead the servers into rare code,
+// and a stall there lets timers, messages and other goroutines overtake that code. No scenario has to know where it is.
+//
+// One stall waits in each member. Until it catches a goroutine, it has no effect and is not in the history.
+type stalls struct {
+	inner *search
+	// ends has the time at which each stall that is in effect will be healed, by its ID. spent is the sum of their
+	// durations so far.
+	ends  map[int]time.Duration
+	spent time.Duration
+	// armed has the time at which each member last got a stall.
+	armed map[string]time.Duration
+	// beside, if set, crashes a member or deposes the leader during a stall. The search waits for it.
+	beside *play
+	// probe is a move of the search that waits until no stall is left, because a stall would void its result.
+	probe *fault.Move
+}
+
+const (
+	// stalledShare is the share of a run after which only the rarest blocks get stalls, and twice that ends them for a
+	// while. Checkers excuse more during a fault, so a run that always had one would miss other bugs.
+	stalledShare = 0.25
+	// besideOneIn is how many stalls there are for each with another fault.
+	besideOneIn = 5
+	// rearmInterval keeps a member that cannot be stalled from being asked all the time.
+	rearmInterval = 100 * time.Millisecond
+)
+
+func isStall(f fault.Active) bool { return f.Fault.Deeds[0].Kind == StallAction }
+
+// isWaiting reports whether a stall has not caught a goroutine yet.
+func isWaiting(f fault.Active) bool { return f.Changing && f.Since == 0 }
+
+func (s *stalls) Next(r *rand.Rand, v fault.View) fault.Move {
+	var own, others []fault.Active
+	for _, f := range v.Standing {
+		if isStall(f) {
+			own = append(own, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	v.Standing = others
+
+	timed := v
+	if s.inner.chosen != nil {
+		timed.Timing = s.inner.chosen.timing(v)
+	}
+	due, next := s.review(r, timed, own)
+	if len(due) > 0 {
+		return fault.Move{Heal: due}
+	}
+	if f := s.arm(r, v, own); f != nil {
+		return fault.Move{Start: f}
+	}
+
+	m, over := fault.Move{}, true
+	if s.beside != nil {
+		m, over = s.beside.next(r, timed)
+	}
+	if over {
+		s.beside = nil
+		m = s.searchMove(r, v, own)
+	}
+	m.Wait = min(m.Wait, next-v.Elapsed)
+	return m
+}
+
+// review plans the stalls that have caught a goroutine. It returns those to heal or withdraw now, and the time of the
+// next review.
+func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []int, next time.Duration) {
+	next = v.Elapsed + rearmInterval
+	for _, f := range own {
+		if f.Changing {
+			continue
+		}
+		if _, planned := s.ends[f.ID]; !planned {
+			// Most races are lost within a heartbeat, but some need an election or a timeout to pass.
+			length := time.Duration(random.LogUniform(r, 0.5, 4) * float64(electionTimeout(v)))
+			length = min(max(length, minHold), LongestDelay/2)
+			s.ends[f.ID] = f.Since + length
+			s.spent += length
+			s.planBeside(r, v, f)
+		}
+		if s.ends[f.ID] <= v.Elapsed {
+			due = append(due, f.ID)
+		}
+		next = min(next, s.ends[f.ID])
+	}
+	return due, next
+}
+
+// planBeside sometimes plans to crash the member of a stall, or to depose the leader, before the goroutine resumes.
+func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
+	// An overlap must not be kept waiting: its goroutine would resume before a crash that is meant to come first.
+	busy := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing || f.Fault.Family == "freeze" })
+	if s.beside != nil || s.probe != nil || busy || r.IntN(besideOneIn) > 0 {
+		return
+	}
+	p := &play{Catalogue: s.inner.Catalogue, faults: map[faultKey][]int{}, roles: roles{subject: stall.Fault.Nodes}}
+	a, role := crash, subject
+	steps := []step{sleep(r, 0.05, 0.4), begin(a, role), awaitEffect}
+	if canDepose := len(v.Leaders) > 0 && len(v.Nodes) >= minNodes; canDepose && r.IntN(2) == 0 {
+		a, role = isolate, leader
+		if p.supports(v, "move-leader") && !slices.Contains(v.Avoid, target.RepeatedTransfers) && r.IntN(2) == 0 {
+			a = handOver
+		}
+		p.roles[leader] = v.Leaders[:1]
+		steps = []step{begin(a, role), awaitSuccessor(patience / 2)}
+		s.ends[stall.ID] += electionTimeout(v)
+	}
+	p.steps = append(steps, heal(a, role), awaitEffect)
+	s.beside = p
+}
+
+// arm returns a stall for a member in which none waits, or nil.
+func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Fault {
+	share := s.spent.Seconds() / max(v.Elapsed, time.Second).Seconds()
+	if !s.wanted(v) || share > 2*stalledShare {
+		return nil
+	}
+	for _, name := range v.Up {
+		// Each process runs its start once, so that code would otherwise get most of the stalls.
+		_, started := v.Statuses[name]
+		waits := slices.ContainsFunc(own, func(f fault.Active) bool { return isWaiting(f) && f.Fault.Nodes[0] == name })
+		if waits || !started && len(v.Statuses) > 0 || v.Elapsed < s.armed[name]+rearmInterval {
+			continue
+		}
+		s.armed[name] = v.Elapsed
+
+		settings := struct {
+			Draw    uint32  `json:"draw"`
+			Density float64 `json:"density"`
+			Outside string  `json:"outside,omitempty"`
+		}{Draw: r.Uint32(), Density: random.LogUniform(r, 0.002, 0.03)}
+		if share > stalledShare {
+			settings.Density /= 10
+		}
+		if slices.Contains(v.Avoid, target.StalledGoroutines) {
+			settings.Outside = raftPackage
+		}
+		with, _ := json.Marshal(settings) // plain data always marshals
+		nodes := []string{name}
+		return &fault.Fault{
+			Family: "freeze", Shape: "block", Nodes: nodes, Deeds: []fault.Action{{Kind: StallAction, Nodes: nodes, With: with}},
+		}
+	}
+	return nil
+}
+
+// wanted reports whether stalls may begin now.
+func (s *stalls) wanted(v fault.View) bool {
+	return s.probe == nil && s.inner.allowsStalls(v) && s.inner.supports(v, "freeze")
+}
+
+// searchMove returns the next move of the search, and withdraws the waiting stalls if they would disturb it.
+func (s *stalls) searchMove(r *rand.Rand, v fault.View, own []fault.Active) (m fault.Move) {
+	if s.probe == nil {
+		m = s.inner.Next(r, v)
+	}
+	if len(m.Probe) > 0 {
+		s.probe = new(m)
+	}
+	if s.probe != nil {
+		m = fault.Move{Wait: minHold}
+		if len(own) == 0 {
+			m = *s.probe
+			s.probe = nil
+		}
+	}
+	for _, f := range own {
+		if isWaiting(f) && !s.wanted(v) {
+			m.Heal = append(slices.Clip(m.Heal), f.ID)
+		}
+	}
+	return m
+}

@@ -1,0 +1,252 @@
+package nemesis
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
+)
+
+// stallWait is how long a stall waits for a goroutine to reach one of its blocks.
+const stallWait = 3 * time.Second
+
+// StallAtRare returns families with which the scheduler "search" stalls goroutines at the blocks that earlier runs have
+// seldom passed. Passes has their counts by [failpoint.Block.Name]. Changed has lines by [failpoint.Block].File, and
+// their blocks are stalled first.
+func (all Families) StallAtRare(passes map[string]uint64, changed map[string][]int) Families {
+	family, ok := all["freeze"]
+	if !ok {
+		return all
+	}
+	family.Deeds = maps.Clone(family.Deeds)
+	family.Deeds[scheduler.StallAction] = newStall(passes, changed)
+	all = maps.Clone(all)
+	all["freeze"] = family
+	return all
+}
+
+// newStall returns the action that holds a goroutine at a block of the server's code, for one run.
+func newStall(passes map[string]uint64, changed map[string][]int) fault.ActionKind {
+	c := &blockChooser{earlier: passes, changed: changed, programs: map[string]*programBlocks{}}
+	return nodeAction(fault.ActionKind{
+		About: "hold the next goroutine that enters a named or seldom passed block of the server's code",
+		Needs: []capability.Name{capability.NodeFailpoint},
+		Asks:  []capability.Name{capability.Failpoints},
+		Waits: true,
+	}, func(nodes []string, s stallSettings) (history.Impact, error) {
+		switch {
+		case len(nodes) > 1:
+			return history.Impact{}, errors.New("the action holds one goroutine of one node")
+		case s.Block == "" && s.Density <= 0:
+			return history.Impact{}, errors.New(`the action needs "block", or a "density" above 0`)
+		}
+		return history.Impact{Frozen: nodes}, nil
+	}, c.stall)
+}
+
+type stallSettings struct {
+	// Block names the block. Without it, the seed Draw chooses many, each with a chance of Density divided by the mean
+	// number of times that a process passes it.
+	Block   string  `json:"block,omitempty"`
+	Draw    uint64  `json:"draw,omitempty"`
+	Density float64 `json:"density,omitempty"`
+	// Outside names a package in which no block is chosen.
+	Outside string `json:"outside,omitempty"`
+	// Waited is how long a recorded run waited for the goroutine. A reproducer begins to wait earlier by up to as much.
+	Waited fault.Duration `json:"waited,omitempty"`
+	// Prefer is set for all actions of the family, and has no meaning for this one.
+	Prefer preferred `json:"prefer,omitempty"`
+}
+
+func (c *blockChooser) stall(ctx context.Context, in *fault.Injection, nodes []string, s stallSettings) error {
+	holding, release := context.WithCancel(context.WithoutCancel(ctx)) // a trap lasts as long as its context
+	in.OnHeal(func(context.Context) error {
+		release()
+		return nil
+	})
+	catching, cancel := context.WithTimeout(ctx, stallWait)
+	defer cancel()
+	keep := context.AfterFunc(catching, release)
+
+	began := time.Now()
+	block, err := c.catch(holding, in.Node(nodes[0]), s)
+	if err == nil && !keep() {
+		err = failpoint.ErrNotReached
+	}
+	if err != nil {
+		in.DidNot("did_not_stand", err.Error())
+		return err
+	}
+	timer := time.AfterFunc(scheduler.LongestHold, release)
+	context.AfterFunc(holding, func() { timer.Stop() })
+
+	in.Saw("held_at", map[string][]string{nodes[0]: {block.Name()}})
+	in.Saw("failpoint_sources", map[string]map[string]string{nodes[0]: {block.Name(): block.Source()}})
+	if s.Block == "" {
+		name, _ := json.Marshal(block.Name()) // strings and durations always marshal
+		waited, _ := json.Marshal(fault.Duration(time.Since(began).Round(time.Millisecond)))
+		in.Pin("block", name)
+		in.Pin("waited", waited)
+	}
+	return nil
+}
+
+// catch holds a goroutine until ctx ends, and returns its block.
+func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) (b failpoint.Block, err error) {
+	counter, counts := n.(node.BlockCounter)
+	setter, sets := n.(node.FailpointSetter)
+	if !counts || !sets {
+		return b, unsupported("stall nodes at blocks")
+	}
+	program, err := c.read(ctx, n.Name(), counter)
+	if err != nil {
+		return b, err
+	}
+	trap := failpoint.Trap{Program: program.id, Hold: true}
+	if trap.Blocks, err = c.choose(program, s); err != nil {
+		return b, err
+	}
+
+	const retryInterval = 5 * time.Millisecond // the process may be starting
+	awaitHit, err := setter.SetTrap(ctx, trap)
+	for err != nil && wait.Sleep(ctx, retryInterval) {
+		awaitHit, err = setter.SetTrap(ctx, trap)
+	}
+	if err != nil {
+		return b, err
+	}
+	number, err := awaitHit()
+	if err != nil {
+		return b, err
+	}
+	i, err := strconv.Atoi(number)
+	if err != nil || i < 0 || i >= len(program.blocks) {
+		return b, fmt.Errorf("the server has no block %q", number)
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	program.untried = slices.DeleteFunc(program.untried, func(other int) bool { return other == i })
+	return program.blocks[i], nil
+}
+
+// A blockChooser chooses where to stall. It adds what the members of its run have passed to the counts of earlier runs.
+type blockChooser struct {
+	earlier map[string]uint64
+	changed map[string][]int
+
+	mu       sync.Mutex
+	programs map[string]*programBlocks // by ID; members may run different versions
+	latest   string
+}
+
+// programBlocks is what a run knows of the blocks of one program.
+type programBlocks struct {
+	id      string
+	blocks  []failpoint.Block
+	earlier []uint64
+	byNode  map[string][]uint32
+	// untried has the changed blocks at which the run has not stalled yet.
+	untried []int
+}
+
+// read takes the counters of a node, and returns its program.
+func (c *blockChooser) read(ctx context.Context, name string, n node.BlockCounter) (*programBlocks, error) {
+	c.mu.Lock()
+	known := c.latest
+	c.mu.Unlock()
+	profile, err := n.Profile(ctx, known)
+	if err != nil {
+		return nil, err
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.programs[profile.Program]
+	if p == nil {
+		p = &programBlocks{id: profile.Program, byNode: map[string][]uint32{}}
+		if p.blocks, err = profile.Blocks(); err != nil {
+			return nil, err
+		}
+		for i, b := range p.blocks {
+			p.earlier = append(p.earlier, c.earlier[b.Name()])
+			if slices.ContainsFunc(c.changed[b.File], func(line int) bool { return b.Line <= line && line <= b.EndLine }) {
+				p.untried = append(p.untried, i)
+			}
+		}
+		c.programs[p.id] = p
+	}
+	c.latest = p.id
+	if len(profile.Passes) == len(p.blocks) {
+		p.byNode[name] = profile.Passes
+	}
+	return p, nil
+}
+
+const (
+	// busyPasses is the mean number of passes of a process above which a block is not rare. Failpoints cover such code.
+	busyPasses = 32
+	// mostChance leaves the later blocks of a rare procedure a chance, because the first chosen block masks them.
+	mostChance = 1.0 / 8
+)
+
+// choose returns the blocks of a trap, as in [failpoint.Trap].
+//
+// A block's chance is inverse to how often it is passed. Each block that runs at all then gets about the same share of
+// the stalls, whether it runs at each election or once a night.
+func (c *blockChooser) choose(p *programBlocks, s stallSettings) ([]byte, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	chosen := make([]byte, (len(p.blocks)+7)/8)
+	if s.Block != "" {
+		i := slices.IndexFunc(p.blocks, func(b failpoint.Block) bool {
+			return strings.HasPrefix(s.Block, b.Function) && b.Name() == s.Block
+		})
+		if i < 0 {
+			return nil, fmt.Errorf("%q: %w", s.Block, errNoStatement)
+		}
+		chosen[i/8] |= 1 << (i % 8)
+		return chosen, nil
+	}
+
+	passes := slices.Clone(p.earlier)
+	for _, counts := range p.byNode {
+		for i, n := range counts {
+			passes[i] += uint64(n)
+		}
+	}
+	// Each process counts its busiest blocks up to the limit.
+	processes := max(1, float64(slices.Max(passes))/failpoint.MaxPasses)
+	chances := make([]float64, len(passes))
+	for i, n := range passes {
+		if mean := float64(n+1) / processes; mean <= busyPasses {
+			chances[i] = min(s.Density/mean, mostChance)
+		}
+	}
+	for _, i := range p.untried {
+		chances[i] = 1
+	}
+
+	r := rand.New(rand.NewPCG(s.Draw, 0))
+	for i, chance := range chances {
+		if r.Float64() < chance && (s.Outside == "" || !strings.HasPrefix(p.blocks[i].Function, s.Outside+".")) {
+			chosen[i/8] |= 1 << (i % 8)
+		}
+	}
+	return chosen, nil
+}
