@@ -83,9 +83,18 @@ type Suite struct {
 	Tested map[string]string `json:"tested,omitempty"`
 	// Warnings name damaged files and earlier attempts that do not affect the result.
 	Warnings []string `json:"warnings,omitempty"`
+	// Unexecuted has the lines that differ from the base of a search, and that none of its runs executed.
+	Unexecuted []Lines `json:"unexecuted,omitempty"`
 	// OtherDirs are the directories that have no outcome and do not count, such as runs that were cut short and
 	// repeated, or those of earlier searches.
 	OtherDirs []string `json:"other_dirs,omitempty"`
+}
+
+// Lines are consecutive lines of a file.
+type Lines struct {
+	File  string `json:"file"`  // its path in its git repository, or else its whole path
+	First int    `json:"first"` // the number of the first line, from 1
+	Last  int    `json:"last"`  // the number of the last line
 }
 
 // Count returns how many runs ended with a status.

@@ -29,7 +29,9 @@ type Checkout struct {
 	once  sync.Once
 	taken *snapshot
 	read  []string // the directories that the snapshot was copied from
-	err   error
+	// dirs has the directory of each package, also in the module cache, by its import path.
+	dirs map[string]string
+	err  error
 }
 
 // Snapshot returns the directory of the snapshot, whose name is a hash of its content. The first call takes it, which
@@ -62,7 +64,9 @@ func (c *Checkout) take(ctx context.Context, progress io.Writer) (dir string, er
 	if err != nil {
 		return "", err
 	}
+	c.dirs = map[string]string{}
 	for _, p := range tree.packages {
+		c.dirs[p.ImportPath] = p.Dir
 		if dir, err := filepath.EvalSymlinks(p.Dir); err == nil && p.editable() {
 			c.read = append(c.read, dir)
 		}

@@ -163,5 +163,9 @@ func Annotations(s reports.Suite) string {
 			n-maxAnnotations,
 		)
 	}
+	for _, l := range s.Unexecuted[:min(len(s.Unexecuted), maxAnnotations)] { // the warnings have all
+		fmt.Fprintf(&b, "::warning file=%s,line=%d,endLine=%d,title=%s::No run executed this changed code.\n",
+			property.Replace(l.File), l.First, l.Last, property.Replace(s.Name))
+	}
 	return b.String()
 }

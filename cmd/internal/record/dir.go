@@ -259,6 +259,12 @@ func (d *Dir) AddRemark(r Remark) error { return d.add(entry{Remark: &r}) }
 // AddObstacle records why a finding was not repeated.
 func (d *Dir) AddObstacle(o tracking.Obstacle) error { return d.add(entry{Obstacle: &o}) }
 
+// AddWarning records something that does not affect the result.
+func (d *Dir) AddWarning(text string) error { return d.add(entry{Warning: text}) }
+
+// SetUnexecuted records the changed lines that no run of the job has executed.
+func (d *Dir) SetUnexecuted(lines map[string][]int) error { return d.add(entry{Unexecuted: lines}) }
+
 // addAttempt numbers and records an attempt.
 func (d *Dir) addAttempt(a Attempt) (Attempt, error) {
 	d.mu.Lock()

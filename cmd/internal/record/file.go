@@ -36,12 +36,13 @@ type entry struct {
 	Job  int   `json:"job,omitempty"`
 	Plan *Plan `json:"plan,omitempty"`
 	// Attempt replaces the one with its number, if there is one.
-	Attempt  *Attempt           `json:"attempt,omitempty"`
-	Remark   *Remark            `json:"remark,omitempty"`
-	Obstacle *tracking.Obstacle `json:"obstacle,omitempty"`
-	State    State              `json:"state,omitempty"`
-	Failure  string             `json:"failure,omitempty"`
-	Took     time.Duration      `json:"took_ns,omitempty"`
+	Attempt    *Attempt           `json:"attempt,omitempty"`
+	Remark     *Remark            `json:"remark,omitempty"`
+	Obstacle   *tracking.Obstacle `json:"obstacle,omitempty"`
+	Unexecuted map[string][]int   `json:"unexecuted,omitzero"`
+	State      State              `json:"state,omitempty"`
+	Failure    string             `json:"failure,omitempty"`
+	Took       time.Duration      `json:"took_ns,omitempty"`
 }
 
 // encode writes the whole record.
@@ -63,6 +64,9 @@ func (r Record) encode(w io.Writer) error {
 		}
 		for _, obstacle := range j.Obstacles {
 			entries = append(entries, entry{Job: i + 1, Obstacle: &obstacle})
+		}
+		if j.Unexecuted != nil {
+			entries = append(entries, entry{Job: i + 1, Unexecuted: j.Unexecuted})
 		}
 		entries = append(entries, entry{Job: i + 1, State: j.State, Failure: j.Failure, Took: j.Took})
 	}
@@ -147,6 +151,8 @@ func (j *Job) apply(e entry) error {
 	case e.State != "":
 		j.State = e.State
 		j.Failure = e.Failure
+	case e.Unexecuted != nil:
+		j.Unexecuted = e.Unexecuted
 	case e.Remark != nil:
 		j.Remarks = append(j.Remarks, *e.Remark)
 	case e.Obstacle != nil:

@@ -49,8 +49,10 @@ type Job struct {
 	Attempts  []Attempt
 	Remarks   []Remark
 	Obstacles []tracking.Obstacle
-	State     State
-	Took      time.Duration
+	// Unexecuted has, by file, the changed lines that its runs did not execute. It is nil if that is not known.
+	Unexecuted map[string][]int
+	State      State
+	Took       time.Duration
 	// Failure is the error that ended it, if its state is [Aborted].
 	Failure string
 }

@@ -73,6 +73,8 @@ func (r Record) Result() Result {
 		})
 	}
 	result.Warnings = append(result.Warnings, r.warningsOf(result.Rows, tonight.targets(result))...)
+	result.Unexecuted = unexecutedBy(r.Jobs)
+	result.Warnings = append(result.Warnings, warningsOfUnexecuted(result.Unexecuted)...)
 	result.Caveats = tonight.caveats.Caveats
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
