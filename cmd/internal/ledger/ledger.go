@@ -1,8 +1,9 @@
 // Package ledger keeps what the runs of 'sunder search' have tried and reached, over many nights. It does not follow
 // findings; package memory does.
 //
-// A ledger's size does not depend on the number of runs. Merging is idempotent, commutative and associative, so shards
-// that continued from one ledger, and their retries, can be merged in any order.
+// A ledger's size does not depend on the number of runs. Each search notes what it has added to the counts, so a merge
+// counts each search once. Shards that continued from one ledger, their retries and their merges can therefore be
+// merged in any order, and more than once.
 package ledger
 
 import (
@@ -34,6 +35,7 @@ const (
 	maxSettings = 20_000
 	maxSearches = 300
 	maxSamples  = 32
+	maxAdded    = 100_000  // counts in all Search.Added
 	maxBytes    = 64 << 20 // of a file that is read
 )
 
@@ -44,7 +46,7 @@ type Ledger struct {
 	Target  string `json:"target"`  // the target's name, without a version
 	// Overlaps counts the pairs of operations that were made to meet: by the operation that was held, then by the
 	// failpoint, and then by the second operation. The empty failpoint counts attempts that caught nothing. Merging
-	// takes the larger of two counts. A goroutine may have been outside its operation, so they do not steer a search.
+	// adds up the searches. A goroutine may have been outside its operation, so they do not steer a search.
 	Overlaps nemesis.Tried `json:"overlaps"`
 	// Inside is like Overlaps, but credits only the holds that were inside their operation. It also has the failpoints
 	// that each operation is known to pass. It steers a search.
@@ -118,6 +120,9 @@ type Search struct {
 	Caveats map[string]int `json:"caveats,omitempty"`
 	// Samples are snapshots of the ledger's growth during the search.
 	Samples []Sample `json:"samples"`
+	// Added has what its runs added to the counts of the ledger, by table and then by name. Only the latest searches
+	// have it, up to 100,000 counts in all, and none of an earlier release.
+	Added Counts `json:"added,omitzero"`
 }
 
 // Runs returns the number of runs.
@@ -204,8 +209,7 @@ func (l *Ledger) Merge(other *Ledger) error {
 	if other.Target != l.Target {
 		return fmt.Errorf("the ledger is for %s, not for %s", other.Target, l.Target)
 	}
-	l.Overlaps.Merge(other.Overlaps)
-	l.Inside.Merge(other.Inside)
+	l.mergeCounts(other)
 	l.addSettings(slices.Sorted(maps.Keys(other.Settings)))
 	for name, passed := range other.Failpoints {
 		l.Failpoints[name] = l.Failpoints[name] || passed
@@ -219,6 +223,7 @@ func (l *Ledger) Merge(other *Ledger) error {
 	for _, s := range other.Searches {
 		l.PutSearch(s)
 	}
+	l.forgetAdded()
 	return nil
 }
 
@@ -237,16 +242,23 @@ func (l *Ledger) archive(more []Archived) {
 
 // PutSearch adds a search, or replaces an earlier state of it.
 func (l *Ledger) PutSearch(s Search) {
-	i, found := slices.BinarySearchFunc(l.Searches, s, func(a, b Search) int {
-		return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Seed, b.Seed))
-	})
-	switch {
-	case !found:
+	i, found := l.findSearch(s)
+	if !found {
 		l.Searches = slices.Insert(l.Searches, i, s)
-		l.Searches = l.Searches[max(0, len(l.Searches)-maxSearches):]
-	case s.Took >= l.Searches[i].Took:
+	}
+	s.Added = larger(s.Added, l.Searches[i].Added) // a copy, because that of a running search grows
+	if s.Took >= l.Searches[i].Took {
 		l.Searches[i] = s
 	}
+	l.Searches[i].Added = s.Added
+	l.Searches = l.Searches[max(0, len(l.Searches)-maxSearches):]
+}
+
+// findSearch returns the index that a search has, or would have.
+func (l *Ledger) findSearch(s Search) (i int, found bool) {
+	return slices.BinarySearchFunc(l.Searches, s, func(a, b Search) int {
+		return cmp.Or(a.Started.Compare(b.Started), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Seed, b.Seed))
+	})
 }
 
 // Runs returns the number of runs of all searches that the ledger remembers.

@@ -323,7 +323,7 @@ func (s *state) learn(run *Run) {
 			}
 		}
 		if h, _, err := history.ReadDir(filepath.Join(s.Out, run.Dir)); err == nil {
-			s.ledger.Record(h, *run.Summary)
+			s.ledger.RecordFor(&s.this, h, *run.Summary)
 			s.queue(*run, h, result)
 		} else {
 			s.say("the ledger lacks what this run has tried: %v", err)
