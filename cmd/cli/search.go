@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -35,8 +36,11 @@ type searchFlags struct {
 	base               string
 	seed               uint64
 	budget             time.Duration
+	jobs               int
 	failFast           bool
 	format             cmdline.Format
+	// jobsHint says how many jobs would fit, or is empty.
+	jobsHint string
 	// ofRuns are the flags that go to each run.
 	ofRuns *pflag.FlagSet
 }
@@ -59,7 +63,7 @@ what was tried. A search in the same directory continues from it. Other flags of
 
 Exit codes: 1 if a run was invalid; else 255 if one had an error; else 2 if one
 is unknown; else 0. One run in ten may be unknown because it tested too little.`,
-		Example: `  sunder search --target etcd --time-budget 8h -o night
+		Example: `  sunder search --target etcd --time-budget 8h --jobs 4 -o night
   sunder search --target consul --fleet docker --disk-faults
   sunder search --target etcd --source ~/etcd --base origin/main
   sunder search --target etcd --ledger last/ledger.json --shard 1/4 -o part-1
@@ -72,6 +76,7 @@ is unknown; else 0. One run in ten may be unknown because it tested too little.`
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/search-<target>)")
 	flags.StringVar(&f.ledger, "ledger", "", "also continue from this ledger `file`, which is only read")
 	flags.StringVar(&f.shard, "shard", "1/1", "be search i of n that run at once, as `i/n`; 'sunder merge' joins them")
+	flags.IntVar(&f.jobs, "jobs", 1, "clusters to run at once; allow two cores for each, or they may look broken")
 	flags.Uint64Var(&f.seed, "seed", 0, "seed from which those of the runs are chosen (default random)")
 	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first finding, and do not shrink it")
 	flags.StringVar(&f.base, "base", "", "git `revision` before your change, or its ./directory: prefer the failpoints "+
@@ -189,6 +194,7 @@ func (f *searchFlags) prepareServers(ctx context.Context, s search.Search, say i
 		fmt.Fprintf(say, "No run will use the race detector: %s\n", console.OneLine(err.Error()))
 	}
 	fmt.Fprintf(say, "Searching %s for %s with seed %d. The results are in %s.\n", s.Target, s.Budget, s.Seed, s.Out)
+	fmt.Fprint(say, f.jobsHint)
 	return raceArgs, nil
 }
 
@@ -253,6 +259,11 @@ func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
 	if err := cmp.Or(f.checkBase(args), f.nights.check(f.out)); err != nil {
 		return s, err
 	}
+	cores := runtime.GOMAXPROCS(0) // unlike NumCPU, it respects the CPU limit of a container
+	if f.jobsHint, err = f.checkJobs(args, cmd.Flags().Changed("jobs"), cores); err != nil {
+		return s, err
+	}
+	s.Jobs = f.jobs
 	s.Out = f.out
 	s.Seed, s.FailFast = f.seed, f.failFast
 	if !cmd.Flags().Changed("seed") {

@@ -19,6 +19,8 @@ import (
 func TestSearchRefusesBadFlags(t *testing.T) {
 	for args, want := range map[string]string{
 		"--time-budget 0s":         "--time-budget must be above 0",
+		"--jobs 0":                 "--jobs must be at least 1, got 0",
+		"--jobs many":              "--jobs",
 		"--shard 3/2":              "--shard",
 		"--ledger missing.json":    "--ledger: open missing.json",
 		"--nodes 0":                "at least one node",

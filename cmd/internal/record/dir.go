@@ -41,6 +41,8 @@ type Dir struct {
 	Nights Nights
 	// SearchPage, if set, renders the page of a search. It must not call methods of the Dir.
 	SearchPage func(io.Writer, Result) error
+	// Turn, if set, is held by the callers of [Dir.Run], which releases it while the attempt runs and is examined.
+	Turn sync.Locker
 
 	unlock func() error
 
@@ -283,11 +285,7 @@ func (d *Dir) Begin(a Attempt, below string, args []string) (Attempt, error) {
 // process, even with an error, which says that the record could not be written.
 func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Duration) (Attempt, child.Ended, error) {
 	dir := filepath.Join(d.Path, a.Dir)
-	p := observe(ctx, d.System, dir, args, limit)
-
-	e := examine(ctx, d.System, dir)
-	a = d.job().Plan.conclude(ctx, d.System, d.Path, a, e, &p)
-	a.End.Took = time.Since(a.Started)
+	a, e, p := d.await(ctx, a, args, limit)
 	if e.results != nil {
 		p.Summary = &e.results.Summary
 	}
@@ -309,6 +307,21 @@ func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Dura
 	}
 	d.writeReport(ctx, a)
 	return a, p.Ended, err
+}
+
+// await runs an attempt, and returns it with its end. It changes nothing in the Dir.
+func (d *Dir) await(ctx context.Context, a Attempt, args []string, limit time.Duration) (Attempt, evidence, process) {
+	if d.Turn != nil {
+		d.Turn.Unlock()
+		defer d.Turn.Lock()
+	}
+	dir := filepath.Join(d.Path, a.Dir)
+	p := observe(ctx, d.System, dir, args, limit)
+
+	e := examine(ctx, d.System, dir)
+	a = d.job().Plan.conclude(ctx, d.System, d.Path, a, e, &p)
+	a.End.Took = time.Since(a.Started)
+	return a, e, p
 }
 
 // observe runs a process for at most limit.

@@ -61,12 +61,12 @@ func (t *Tries) Discard(dir string) error {
 }
 
 // isEvidence reports whether an attempt is the first with one of its violations, or among the first with an exit.
-// So is any repeat that has hung or crashed.
+// So is any repeat that has hung or crashed. The outputs name the attempt that began first, whichever ended first.
 func isEvidence(j record.Job, a record.Attempt) bool {
 	unseen, exits := a.End.Signatures(), 0
 	for _, other := range j.Attempts {
 		sameServer := (other.Role == record.OfBase) == (a.Role == record.OfBase)
-		if other.Number == a.Number || other.End == nil || !sameServer {
+		if other.Number >= a.Number || other.End == nil || !sameServer {
 			continue
 		}
 		if tracking.TargetOf(other.End.Server) == tracking.TargetOf(a.End.Server) { // each target has its own findings

@@ -18,3 +18,10 @@ func TestTheFirstTryWithAFindingOfItsTargetIsEvidence(t *testing.T) {
 		require.Equal(t, want, isEvidence(j, record.Attempt{Number: 2, Role: record.Replay, End: end(server)}), server)
 	}
 }
+
+func TestAnOvertakenTryIsEvidence(t *testing.T) {
+	end := &record.End{Violations: []record.Violation{{Signature: "linear/stale-read"}}}
+	try := record.Attempt{Number: 1, Role: record.Replay, End: end}
+	j := record.Job{Attempts: []record.Attempt{try, {Number: 2, Role: record.OfSearch, End: end}}}
+	require.True(t, isEvidence(j, try))
+}

@@ -36,8 +36,18 @@ const (
 	baseDir = "base"
 )
 
-// compare tries the base for each finding that it has not been tried for.
+// compare tries the base for each finding that it has not been tried for. It first waits for the comparison of
+// another worker, whose answer may excuse the caller's finding.
 func (s *state) compare(ctx context.Context) error {
+	for s.comparing {
+		s.compared.Wait()
+	}
+	s.comparing = true
+	defer func() {
+		s.comparing = false
+		s.compared.Broadcast()
+	}()
+
 	for s.Base != nil {
 		a, signatures := s.untried()
 		if signatures == nil {

@@ -59,12 +59,15 @@ type Search struct {
 	Seed   uint64
 	// Shard is the number of this search among Shards that run at once, from 1. Both are 0 if there is only one.
 	Shard, Shards int
+	// Jobs is the number of clusters that run at once. 0 means 1.
+	Jobs int
 	// FailFast ends the search at its first finding, which is not shrunk.
 	FailFast bool
 	// NoShrink spends no time on reproducers.
 	NoShrink bool
 
 	// Ended is called after each run, while its directory exists. Say receives other progress. Both may be nil.
+	// No two calls of these or of Enough are concurrent.
 	Ended func(Run)
 	Say   func(format string, args ...any)
 	// Show, if set, displays the final result.
@@ -79,7 +82,7 @@ type Run struct {
 	// End lacks the violations that the base has shown so far.
 	End  record.End
 	Args []string
-	// Number counts from 1, and Elapsed is the time since the search began.
+	// Number counts from 1 as runs end, and Elapsed is the time since the search began.
 	Number  int
 	Elapsed time.Duration
 	// New lists the violations that it is the first run of this search to have, unless they are ongoing or accepted.
@@ -92,8 +95,6 @@ type Run struct {
 
 const (
 	raceOneIn = 10
-	// maxErrorsInARow ends a search whose runs cannot be set up. A single error may be an accident.
-	maxErrorsInARow = 3
 	// usualSlack is how long a run outlasts its load, until that has been measured.
 	usualSlack = 10 * time.Second
 )
@@ -101,6 +102,7 @@ const (
 // state is a search in progress.
 type state struct {
 	Search
+	workers
 	dir      *record.Dir
 	ledger   *ledger.Ledger
 	this     ledger.Search
@@ -109,12 +111,15 @@ type state struct {
 	raceArgs []string
 	// began is the start of the budget.
 	began time.Time
+	// earlierRuns counts the runs of earlier searches. begun and ended count those of this one, and lastKept is the
+	// highest number of an attempt whose directory it has kept.
+	earlierRuns, begun, ended, lastKept int
 	// seen has the signatures of the runs that this search has kept, and examples counts its inconclusive runs.
 	seen     map[string]bool
 	examples map[checking.Reason]int
 	// knownBugs has the descriptions of all known bugs that the runs have met.
 	knownBugs []string
-	// running and shrinking are the time spent on runs and on making reproducers.
+	// running and shrinking are the time that all jobs have spent on runs and on making reproducers.
 	running, shrinking time.Duration
 	// pending has the oldest finding first.
 	pending []pending
@@ -150,6 +155,11 @@ func (s *state) search(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	s.dir.Turn = &s.turn
+	s.compared.L = &s.turn
+
 	s.began = time.Now()
 	s.mostEpisodes = map[string]int{}
 	s.triggers = map[string]trigger{}
@@ -159,27 +169,10 @@ func (s *state) search(ctx context.Context) (err error) {
 		}
 	}
 
-	errorsInARow := 0
-	for errorsInARow < maxErrorsInARow && ctx.Err() == nil && s.hasTimeToRun() {
-		run, err := s.step(ctx)
-		if err != nil {
-			return err
-		}
-		if err := s.shrinkPending(ctx, false); err != nil {
-			return err
-		}
-
-		if run.End.Status == reports.Broken {
-			errorsInARow++
-		} else {
-			errorsInARow = 0
-		}
-		failedFast := s.FailFast && run.End.Status == reports.Failed && s.dir.Result().Worst() == reports.Failed
-		if failedFast || s.Enough != nil && s.Enough(run) {
-			break
-		}
+	if err := s.compare(ctx); err != nil { // for the findings of repeats, and of a killed search
+		return err
 	}
-	if err := s.shrinkPending(ctx, true); err != nil {
+	if err := s.runWorkers(ctx); err != nil {
 		return err
 	}
 	return s.compareRates(ctx)
@@ -196,7 +189,7 @@ func (s *state) usualRun() time.Duration {
 }
 
 func (s *state) hasTimeToRun() bool {
-	return s.this.Runs() == 0 || s.elapsed()+s.usualRun() <= s.Budget
+	return s.begun == 0 || s.elapsed()+s.usualRun() <= s.Budget
 }
 
 // step makes one run, and publishes the result.
@@ -210,8 +203,10 @@ func (s *state) step(ctx context.Context) (run Run, err error) {
 		return run, err
 	}
 	s.running += a.End.Took
-	if err := s.compare(ctx); err != nil {
-		return run, err
+	if len(a.End.Violations) > 0 { // other runs need not wait for a comparison
+		if err := s.compare(ctx); err != nil {
+			return run, err
+		}
 	}
 
 	run.End = a.End.Without(s.dir.Job().InBase())
@@ -222,17 +217,30 @@ func (s *state) step(ctx context.Context) (run Run, err error) {
 		}
 	}
 
-	example := s.isExample(run.End)
-	worst := s.isWorst(*a.End)
-	if !s.isFirst(*a.End) && !example && !worst {
+	if s.isEvidence(a, run.End) {
+		s.lastKept = max(s.lastKept, a.Number)
+	} else {
 		err = s.dir.Discard(a)
 	}
 	return run, errors.Join(err, s.save())
 }
 
+// isEvidence notes a run, and reports whether the outputs may name it. own is its end without the base's violations.
+func (s *state) isEvidence(a record.Attempt, own record.End) bool {
+	example := s.isExample(own)
+	worst := s.isWorst(*a.End)
+	first := s.isFirst(*a.End)
+
+	// Of two runs that show the same, the outputs name the one that began first.
+	overtaken := a.Number < s.lastKept
+	isCompared := s.Base != nil && len(a.End.Counts) > 0
+	showsSomething := a.End.Status != reports.Passed || isCompared
+	return example || worst || first || overtaken && showsSomething
+}
+
 // begin chooses the next run, and records it.
 func (s *state) begin() (a record.Attempt, args []string, err error) {
-	race := s.this.Runs()%raceOneIn == raceOneIn-1 && s.raceArgs != nil
+	race := s.begun%raceOneIn == raceOneIn-1 && s.raceArgs != nil
 	seed, err := s.nextSeed(race)
 	if err != nil {
 		return a, nil, err
@@ -250,6 +258,7 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 	}
 
 	flag, err := s.copyLedger(a)
+	s.begun++
 	return a, append(args, flag), err
 }
 
@@ -332,7 +341,8 @@ func (s *state) learn(run *Run) {
 
 	s.updateLedger(result)
 	s.ledger.Sample(&s.this)
-	run.Number = s.this.Runs()
+	s.ended++
+	run.Number = s.ended
 	run.Elapsed = s.elapsed()
 	run.Totals = s.ledger.Totals()
 }

@@ -55,7 +55,7 @@ func (s *sizes) next(all []candidate) []candidate {
 // this to chance would often miss a whole kind of scenario. Shards begin at different turns.
 func (s *state) seedInTurn() uint64 {
 	const turns = nemesis.SearchTurns
-	turn := (s.Seed%turns + uint64(s.Shard+s.ledger.Runs())) % turns
+	turn := (s.Seed%turns + uint64(s.Shard+s.earlierRuns+s.begun)) % turns
 	return s.rand.Uint64N(math.MaxUint32/turns)*turns + turn
 }
 

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// Shrinking gets at most one part in shrinkShare of the budget. One finding gets the time of leastRuns to mostRuns
-	// runs, whose tries are shorter.
+	// Shrinking gets at most one part in shrinkShare of the budget of all jobs. One finding gets the time of leastRuns
+	// to mostRuns runs, whose tries are shorter.
 	shrinkShare         = 3
 	leastRuns, mostRuns = 3, 10
 )
@@ -47,9 +47,10 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 // shrinkPending shrinks the findings that are due. Until the last runs, that keeps to its share of the time so far.
 // Otherwise one early finding would delay the first runs, which find the most.
 func (s *state) shrinkPending(ctx context.Context, last bool) error {
-	for len(s.pending) > 0 && ctx.Err() == nil {
+	for len(s.pending) > 0 && s.failure == nil && ctx.Err() == nil {
 		left := s.Budget - s.elapsed()
-		allowed := min(max(mostRuns*s.usualRun(), s.Shrinker.Budget), s.Budget/shrinkShare-s.shrinking, left)
+		share := s.Budget / shrinkShare * time.Duration(s.jobs())
+		allowed := min(max(mostRuns*s.usualRun(), s.Shrinker.Budget), share-s.shrinking, left)
 		early := s.running < (shrinkShare-1)*(s.shrinking+allowed) && allowed+s.usualRun() <= left
 		if allowed < leastRuns*s.usualRun() || early && !last {
 			return nil
@@ -90,8 +91,9 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) er
 	shrinker.Budget = allowed
 	shrinker.Pin = s.Pin
 	tries := repeats.Tries{Dir: s.dir, Limit: s.Longest + allowed}
+	s.shrinking += allowed // other workers must not spend it meanwhile
 	result, remark, err := tries.Shrink(ctx, shrinker, seeded, run)
-	s.shrinking += time.Since(began)
+	s.shrinking += time.Since(began) - allowed
 	if err != nil || remark.Text == "" {
 		return err
 	}

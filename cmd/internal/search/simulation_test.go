@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -56,6 +57,8 @@ type simulation struct {
 	kind   record.Kind
 	shards int
 	base   bool
+	// jobs is that of a search. With several, the simulation needs a synctest bubble.
+	jobs int
 	// next chooses the runs of the server under test.
 	next func() recordtest.Run
 
@@ -279,6 +282,15 @@ func (s *simulation) search(dir string, shard int) command {
 	}
 	return func(ctx context.Context, sys record.System, show func(record.Result)) error {
 		search.System = sys
+		if s.jobs > 1 {
+			seed := s.rand.Uint64()
+			takes := func(number int) time.Duration {
+				return time.Duration(rand.New(rand.NewPCG(seed, uint64(number))).Int64N(int64(30 * time.Second)))
+			}
+			search.Jobs = s.jobs
+			search.System = &pacedSystem{System: sys.(*recordtest.System), takes: takes}
+			defer time.Sleep(time.Second) // searches are told apart by their starts, even one without a run
+		}
 		search.Show = show
 		_, err := search.Run(ctx)
 		return err
@@ -367,7 +379,7 @@ func (s *simulation) runShard(shard int, truncates bool) (dirs []string) {
 		s.retryInPlace(dir, shown)
 		var f fault
 		if faults > 0 {
-			f = s.randomFault(60)
+			f = s.randomFault(60 * max(1, s.jobs-1))
 		}
 		shown, _ = s.job(dir, shard, f)
 		if truncates && s.rand.IntN(2) == 0 {
@@ -384,41 +396,59 @@ func TestSimulation(t *testing.T) {
 	t.Parallel()
 	for seed := *simFirst; seed < *simFirst+*simSeeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			s := newSimulation(t, seed, []record.Kind{record.Suite, record.Search}[seed%2])
-			s.next = s.randomRun
-			s.shards = 2 * s.rand.IntN(2)
-			s.base = s.kind == record.Search && s.rand.IntN(2) == 0
-			truncates := s.rand.IntN(3) == 0
-
-			var dirs []string
-			for shard := min(1, s.shards); shard <= s.shards; shard++ {
-				dirs = append(dirs, s.runShard(shard, truncates)...)
-			}
-			s.rand.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
-			out, shown, _ := s.merge(dirs, fault{})
-			if !s.violated && !s.troubled && !s.damaged {
-				require.Equal(t, reports.Passed, shown.Worst(), "kills and interrupts alone fail nothing: %+v", shown)
-			}
-
-			if truncates {
-				s.truncate(out)
-			}
-			out, _, _ = s.merge([]string{out}, s.randomFault(20))
-			s.report(out)
+			newSimulation(t, seed, []record.Kind{record.Suite, record.Search}[seed%2]).random()
+		})
+		if seed%2 == 0 {
+			continue
+		}
+		t.Run(fmt.Sprint(seed, " with jobs"), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSimulation(t, seed, record.Search)
+				s.jobs = 2 + s.rand.IntN(3)
+				s.random()
+			})
 		})
 	}
+}
+
+// random runs and merges shards under random faults.
+func (s *simulation) random() {
+	s.next = s.randomRun
+	s.shards = 2 * s.rand.IntN(2)
+	s.base = s.kind == record.Search && s.rand.IntN(2) == 0
+	truncates := s.rand.IntN(3) == 0
+
+	var dirs []string
+	for shard := min(1, s.shards); shard <= s.shards; shard++ {
+		dirs = append(dirs, s.runShard(shard, truncates)...)
+	}
+	s.rand.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
+	out, shown, _ := s.merge(dirs, fault{})
+	if !s.violated && !s.troubled && !s.damaged {
+		require.Equal(s, reports.Passed, shown.Worst(), "kills and interrupts alone fail nothing: %+v", shown)
+	}
+
+	if truncates {
+		s.truncate(out)
+	}
+	out, _, _ = s.merge([]string{out}, s.randomFault(20))
+	s.report(out)
 }
 
 // The second run has a violation, and all others are valid. Each write of the job, and of its merge, fails in turn.
 func TestAFaultAtEveryWrite(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []record.Kind{record.Suite, record.Search} {
+	for _, c := range []struct {
+		kind record.Kind
+		jobs int
+	}{{record.Suite, 1}, {record.Search, 1}, {record.Search, 3}} {
 		for _, faultKind := range []faultKind{kill, fullDisk} {
 			for write, more := 1, true; more; write++ {
 				more = false
 				f := fault{faultKind, write}
-				t.Run(fmt.Sprint(kind, f), func(t *testing.T) {
-					s := newSimulation(t, 0, kind)
+				test := func(t *testing.T) {
+					s := newSimulation(t, 0, c.kind)
+					s.jobs = c.jobs
 					s.next = func() (run recordtest.Run) {
 						if s.runs == 1 {
 							run.Signatures = []string{"log/a"}
@@ -435,6 +465,13 @@ func TestAFaultAtEveryWrite(t *testing.T) {
 					_, _, hitMerge := s.merge([]string{dir}, f)
 					require.True(t, s.violated)
 					more = hitJob || hitMerge
+				}
+				t.Run(fmt.Sprint(c, f), func(t *testing.T) {
+					if c.jobs > 1 {
+						synctest.Test(t, test)
+					} else {
+						test(t)
+					}
 				})
 			}
 		}

@@ -71,7 +71,7 @@ func (c candidate) lacks(setting string) bool {
 }
 
 // avoidsTriggers reports whether the next run should do without the faults and settings of triggers.
-func (s *state) avoidsTriggers() bool { return s.this.Runs()%triggerWeight != triggerWeight-1 }
+func (s *state) avoidsTriggers() bool { return s.begun%triggerWeight != triggerWeight-1 }
 
 // steerFromTriggers changes the input of the next run, so that it tries the overlaps and faults of triggers less.
 func (s *state) steerFromTriggers(input *ledger.Ledger) {
