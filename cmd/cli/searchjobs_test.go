@@ -10,7 +10,8 @@ import (
 
 func TestCheckJobs(t *testing.T) {
 	hosts := filepath.Join(t.TempDir(), "hosts.yaml") // planning a run connects to none of them
-	require.NoError(t, os.WriteFile(hosts, []byte("hosts: [{host: a.invalid}, {host: b.invalid}, {host: c.invalid}]"), 0o644))
+	text := "hosts: [{host: a.invalid}, {host: b.invalid}, {host: c.invalid}]"
+	require.NoError(t, os.WriteFile(hosts, []byte(text), 0o644))
 	ssh := []string{"--hosts=" + hosts}
 
 	for name, c := range map[string]struct {
@@ -23,7 +24,7 @@ func TestCheckJobs(t *testing.T) {
 		"a large machine":  {jobs: 1, cores: 17, hint: "This machine has 17 cores for sunder, enough for --jobs 8.\n"},
 		"the user's value": {jobs: 1, cores: 16, given: true},
 		"one job on hosts": {args: ssh, jobs: 1, cores: 16},
-		"two on hosts":     {args: ssh, jobs: 2, cores: 16, given: true, err: "the hosts of the fleet ssh hold only one"},
+		"two on hosts":     {args: ssh, jobs: 2, cores: 16, given: true, err: "the fleet ssh hold only one"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := searchFlags{app: app{Catalogue: Default()}, jobs: c.jobs}

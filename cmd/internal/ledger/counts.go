@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -72,9 +73,7 @@ func (l *Ledger) mergeCounts(other *Ledger) {
 	l.Overlaps.Merge(other.Overlaps) // these create the missing tables
 	l.Inside.Merge(other.Inside)
 	for table, counts := range l.tables() {
-		for name, n := range sums[table] {
-			counts[name] = n
-		}
+		maps.Copy(counts, sums[table])
 	}
 }
 

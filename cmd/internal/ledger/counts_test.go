@@ -94,7 +94,7 @@ func TestMergeAddsUpTries(t *testing.T) {
 		"one without the start":  {[]*Ledger{continued(t, New("etcd"), 5, 8), a}, 119},
 		"rewritten by a release": {[]*Ledger{rewritten, b, a}, 113},
 		// Renaming keeps the larger of two counts, which costs the tries of the first run.
-		"a failpoint was renamed": {[]*Ledger{numbered, continued(t, numbered, 1, 1), continued(t, numbered, 2, 2)}, 102},
+		"after renaming": {[]*Ledger{numbered, continued(t, numbered, 1, 1), continued(t, numbered, 2, 2)}, 102},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := mergeOf(t, test.ledgers...)

@@ -41,9 +41,10 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 	d.Nights = s.Nights
 	st := &state{
 		Search: s, dir: d, ledger: l, seen: map[string]bool{}, examples: map[checking.Reason]int{},
+		this: ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard, Added: ledger.Counts{}},
+		rand: rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))), // another night has other seeds
+
 		earlierRuns: l.Runs(),
-		this:        ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard, Added: ledger.Counts{}},
-		rand:        rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))), // another night has other seeds
 	}
 	d.SearchPage = func(w io.Writer, result record.Result) error {
 		st.updateLedger(result)

@@ -22,8 +22,9 @@ type overlappingSystem struct{ record.System }
 
 func (s overlappingSystem) Run(ctx context.Context, dir string, args []string) (child.Ended, error) {
 	const try = `{"at":1,"process":-3,"kind":"note","f":"phase","value":"load"}
-{"at":1,"process":-1,"kind":"invoke","f":"freeze","value":{"id":0,"takes":{"frozen":["n1"]},"fault":{"family":"freeze",` +
-		`"deeds":[{"deed":"freeze","nodes":["n1"],"with":{"during":"compact","then":["crash"]}}]}}}
+{"at":1,"process":-1,"kind":"invoke","f":"freeze","value":{"id":0,"takes":{"frozen":["n1"]},` +
+		`"fault":{"family":"freeze","deeds":[{"deed":"freeze","nodes":["n1"],` +
+		`"with":{"during":"compact","then":["crash"]}}]}}}
 {"at":1,"process":-1,"kind":"info","f":"freeze","value":{"id":0,"nothing":true}}
 {"at":1,"process":-1,"kind":"invoke","f":"heal","value":{"id":0}}
 {"at":1,"process":-1,"kind":"ok","f":"heal","value":{"id":0}}
