@@ -206,9 +206,6 @@ const (
 )
 
 // choose returns the blocks of a trap, as in [failpoint.Trap].
-//
-// A block's chance is inverse to how often it is passed. Each block that runs at all then gets about the same share of
-// the stalls, whether it runs at each election or once a night.
 func (c *blockChooser) choose(p *programBlocks, s stallSettings) ([]byte, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -224,24 +221,7 @@ func (c *blockChooser) choose(p *programBlocks, s stallSettings) ([]byte, error)
 		return chosen, nil
 	}
 
-	passes := slices.Clone(p.earlier)
-	for _, counts := range p.byNode {
-		for i, n := range counts {
-			passes[i] += uint64(n)
-		}
-	}
-	// Each process counts its busiest blocks up to the limit.
-	processes := max(1, float64(slices.Max(passes))/failpoint.MaxPasses)
-	chances := make([]float64, len(passes))
-	for i, n := range passes {
-		if mean := float64(n+1) / processes; mean <= busyPasses {
-			chances[i] = min(s.Density/mean, mostChance)
-		}
-	}
-	for _, i := range p.untried {
-		chances[i] = 1
-	}
-
+	chances := p.chances(s.Density)
 	r := rand.New(rand.NewPCG(s.Draw, 0))
 	for i, chance := range chances {
 		if r.Float64() < chance && (s.Outside == "" || !strings.HasPrefix(p.blocks[i].Function, s.Outside+".")) {
@@ -249,4 +229,31 @@ func (c *blockChooser) choose(p *programBlocks, s stallSettings) ([]byte, error)
 		}
 	}
 	return chosen, nil
+}
+
+// chances returns the chance of each block to be in a trap. It is inverse to how often the block is passed. Each rare
+// block then gets about the same share of the stalls, whether it runs at each election or once a night.
+func (p *programBlocks) chances(density float64) []float64 {
+	own := make([]uint64, len(p.blocks))
+	for _, counts := range p.byNode {
+		for i, n := range counts {
+			own[i] += uint64(n)
+		}
+	}
+	// Each process counts its busiest blocks up to the limit.
+	ownProcesses := max(1, float64(slices.Max(own))/failpoint.MaxPasses)
+	processes := ownProcesses + float64(slices.Max(p.earlier))/failpoint.MaxPasses
+
+	chances := make([]float64, len(own))
+	for i := range chances {
+		mean := float64(p.earlier[i]+own[i]+1) / processes
+		busy := max(mean, float64(own[i])/ownProcesses) > busyPasses // earlier servers may have lacked it
+		if !busy {
+			chances[i] = min(density/mean, mostChance)
+		}
+	}
+	for _, i := range p.untried {
+		chances[i] = 1
+	}
+	return chances
 }

@@ -57,9 +57,10 @@ func newSearchCommand(a app) *cobra.Command {
 overlaps of operations that were tried least. A finding does not end the search:
 it is shrunk to a reproducer, which 'sunder repeat' runs.
 
-The output directory gets search.html, junit.xml and ledger.json, which records
-what was tried. A search in the same directory continues from it. Other flags of
-'sunder run', such as --nodes or --server-config, apply to each run.
+The output directory gets search.html, junit.xml, coverage.out for 'go tool
+cover', and ledger.json, which records what was tried. A search in the same
+directory continues from it. Other flags of 'sunder run', such as --nodes or
+--server-config, apply to each run.
 
 Exit codes: 1 if a run was invalid; else 255 if one had an error; else 2 if one
 is unknown; else 0. One run in ten may be unknown because it tested too little.`,
@@ -79,8 +80,8 @@ is unknown; else 0. One run in ten may be unknown because it tested too little.`
 	flags.IntVar(&f.jobs, "jobs", 1, "clusters to run at once; allow two cores for each, or they may look broken")
 	flags.Uint64Var(&f.seed, "seed", 0, "seed from which those of the runs are chosen (default random)")
 	flags.BoolVar(&f.failFast, "fail-fast", false, "stop at the first finding, and do not shrink it")
-	flags.StringVar(&f.base, "base", "", "git `revision` before your change, or its ./directory: prefer the failpoints "+
-		"in changed files, and leave out findings that it has too")
+	flags.StringVar(&f.base, "base", "", "git `revision` before your change, or its ./directory: stall in the changed "+
+		"code first, name the changed lines that never ran, and leave out findings that it has too")
 	f.nights.declare(flags, true)
 	f.format.Add(flags)
 	newRunCommand(a).Flags().VisitAll(func(flag *pflag.Flag) {
@@ -317,8 +318,8 @@ func (a app) newSearch(args []string, budget time.Duration) (s search.Search, er
 func printSearchRun(say func(format string, args ...any), r search.Run) {
 	verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[r.End.Status]
 	line := fmt.Sprintf("[%s] run %d: %s", r.Elapsed.Round(time.Second), r.Number, cmp.Or(verdict, string(r.End.Status)))
-	if t := r.Totals; t.Failpoints > 0 {
-		line += fmt.Sprintf("; %d failpoints reached and %d overlaps tried so far", t.Failpoints, t.Overlaps)
+	if t := r.Totals; t.Blocks > 0 {
+		line += fmt.Sprintf("; %d blocks of code reached and %d overlaps tried so far", t.Blocks, t.Overlaps)
 	}
 	say("%s", line)
 	for _, v := range r.New {

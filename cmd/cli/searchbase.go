@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/revision"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
@@ -66,12 +67,18 @@ func (f *searchFlags) readBase(
 	if base.Pin, err = before.Pin(ctx, say); err != nil {
 		return nil, fmt.Errorf("%w\nIf the base needs files that are not in git, check it out and name its directory", err)
 	}
+	changed, err := source.Recipe.ChangedFiles(before.Recipe.Checkout)
+	if err != nil {
+		return nil, err
+	}
+	base.Change = coverage.NewChange(changed)
 	if base.Changed, err = source.Recipe.ChangedFailpoints(before.Recipe.Checkout); err != nil {
 		return nil, err
 	}
 	base.Prepare = func(ctx context.Context) error {
 		return f.prepare(ctx, slices.Concat(args, base.Pin), io.Discard) // its messages would name the tree under test
 	}
-	fmt.Fprintf(say, "The files that differ from %s have %s.\n", f.base, prose.Count(len(base.Changed), "failpoint"))
+	fmt.Fprintf(say, "The server differs from %s in %s, with %s.\n",
+		f.base, prose.Count(len(changed), "Go file"), prose.Count(len(base.Changed), "failpoint"))
 	return base, nil
 }

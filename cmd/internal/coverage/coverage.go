@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"os"
 	"path"
@@ -54,15 +55,15 @@ func (s *Sum) Add(other Sum) error {
 // Empty reports whether no profile has been added.
 func (s Sum) Empty() bool { return len(s.blocks) == 0 }
 
-// Passes returns the counts of the blocks that ran, by their names.
-func (s Sum) Passes() map[string]int {
-	passes := map[string]int{}
-	for i, n := range s.profile.Passes {
-		if n > 0 {
-			passes[s.blocks[i].Name()] = int(n)
+// Passes yields the name and the count of each block.
+func (s Sum) Passes() iter.Seq2[string, uint64] {
+	return func(yield func(string, uint64) bool) {
+		for i, b := range s.blocks {
+			if !yield(b.Name(), uint64(s.profile.Passes[i])) {
+				return
+			}
 		}
 	}
-	return passes
 }
 
 // Encode writes the file that [Read] reads.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -23,18 +24,18 @@ func (l *Ledger) Record(h *history.History, s reports.Summary) {
 		}
 		l.addSettings(pairs(drawn))
 	}
-	if survey := h.Notes().Failpoints; survey != nil { // the ledger forgets the failpoints of other versions
-		l.Overlaps.Rename(survey.Numbered)
-		l.Inside.Rename(survey.Numbered)
+	if points := h.Notes().Failpoints; points != nil { // the ledger forgets the failpoints of other versions
+		l.Overlaps.Rename(points.Numbered)
+		l.Inside.Rename(points.Numbered)
 		before := l.Failpoints
-		for number, name := range survey.Numbered {
+		for number, name := range points.Numbered {
 			before[name] = before[name] || before[number]
 		}
 		l.Failpoints = map[string]bool{}
-		for _, name := range survey.Missed {
-			l.Failpoints[name] = before[name] || l.held(name)
+		for _, name := range points.Missed {
+			l.Failpoints[name] = before[name]
 		}
-		for _, name := range survey.Passed {
+		for _, name := range points.Passed {
 			l.Failpoints[name] = true
 		}
 	}
@@ -50,14 +51,30 @@ func (l *Ledger) Record(h *history.History, s reports.Summary) {
 	}
 }
 
-// held reports whether a goroutine was ever held at a failpoint. A survey misses one that a process passes as it ends.
-func (l *Ledger) held(point string) bool {
-	for _, points := range l.Overlaps {
-		if points[point] != nil {
-			return true
+// AddBlocks adds the passes of a run. It forgets the blocks that its server lacks.
+func (l *Ledger) AddBlocks(ran coverage.Sum) {
+	blocks := map[string]uint64{}
+	for name, passes := range ran.Passes() {
+		if n := l.Blocks[name] + passes; n > 0 {
+			blocks[name] = n
 		}
 	}
-	return false
+	l.Blocks = blocks
+}
+
+// mergeBlocks takes other counts if they are of more processes, each of which adds as much to its busiest block.
+func (l *Ledger) mergeBlocks(other map[string]uint64) {
+	size := func(blocks map[string]uint64) []uint64 {
+		var highest, sum uint64
+		for _, n := range blocks {
+			highest = max(highest, n)
+			sum += n
+		}
+		return []uint64{highest, sum}
+	}
+	if slices.Compare(size(other), size(l.Blocks)) > 0 {
+		l.Blocks = other // nothing changes it in place
+	}
 }
 
 func (l *Ledger) reach(group, name string, reached bool) {
@@ -123,9 +140,9 @@ func (l *Ledger) Sample(s *Search) {
 	s.Samples = append(slices.Clip(s.Samples), totals)
 }
 
-// Totals returns the numbers of runs, of passed failpoints, of different overlaps and of findings.
+// Totals returns the numbers of runs, of passed failpoints and blocks, of different overlaps and of findings.
 func (l *Ledger) Totals() Sample {
-	t := Sample{Runs: l.Runs(), Findings: len(l.Findings)}
+	t := Sample{Runs: l.Runs(), Blocks: len(l.Blocks), Findings: len(l.Findings)}
 	for _, passed := range l.Failpoints {
 		if passed {
 			t.Failpoints++

@@ -53,13 +53,18 @@ type Ledger struct {
 	Inside nemesis.Tried `json:"inside,omitempty"`
 	// Preferred names the failpoints that faults should prefer. Only the input of a run has it, and merging drops it.
 	Preferred []string `json:"preferred,omitempty"`
+	// Changed has the lines at which goroutines are stalled first, by file. Only the input of a run has it, too.
+	Changed map[string][]int `json:"changed,omitempty"`
 	// Omitted names the families of faults that the nemesis "search" leaves out. Only the input of a run has it, too.
 	Omitted []string `json:"omitted,omitempty"`
 	// Settings has up to 20,000 pairs of randomized settings that some run had together.
 	Settings map[string]bool `json:"settings"`
 	// Failpoints says for each failpoint of the server whether a run has passed it.
 	Failpoints map[string]bool `json:"failpoints"`
-	// Features says the same for coverage goals and parts of the API, by group and then by name.
+	// Blocks counts the passes through each block of the latest server that has run at all. A search stalls goroutines
+	// where the counts are low. Only their ratios matter, so merging keeps those of the ledger that has seen more.
+	Blocks map[string]uint64 `json:"blocks,omitempty"`
+	// Features says for coverage goals and parts of the API whether a run has reached them, by group and then by name.
 	Features map[string]map[string]bool `json:"features"`
 	// Findings are a copy of what the search or merge that wrote the file has found, by signature. The next one replaces
 	// them.
@@ -132,8 +137,9 @@ func (s Search) Runs() int { return s.Valid + s.Invalid + s.Unknown + s.Errors }
 type Sample struct {
 	// Runs is the number of runs so far.
 	Runs int `json:"runs"`
-	// Failpoints and Overlaps are the totals of the ledger at that point, and Findings is that of the search.
+	// Failpoints, Blocks and Overlaps are the totals of the ledger at that point, and Findings is that of the search.
 	Failpoints int `json:"failpoints"`
+	Blocks     int `json:"blocks,omitempty"`
 	Overlaps   int `json:"overlaps"`
 	Findings   int `json:"findings"`
 }
@@ -170,6 +176,7 @@ func Read(path string) (*Ledger, error) {
 	}
 	l := New(stored.Target)
 	l.Preferred = stored.Preferred
+	l.Changed = stored.Changed
 	l.Omitted = stored.Omitted
 	maps.Copy(l.Findings, stored.Findings)
 	if stored.Archive == nil { // an earlier release followed findings here, so this may be their only trace
@@ -210,6 +217,7 @@ func (l *Ledger) Merge(other *Ledger) error {
 		return fmt.Errorf("the ledger is for %s, not for %s", other.Target, l.Target)
 	}
 	l.mergeCounts(other)
+	l.mergeBlocks(other.Blocks)
 	l.addSettings(slices.Sorted(maps.Keys(other.Settings)))
 	for name, passed := range other.Failpoints {
 		l.Failpoints[name] = l.Failpoints[name] || passed

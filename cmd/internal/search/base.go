@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
@@ -25,8 +26,9 @@ type Base struct {
 	Pin []string
 	// Prepare builds its server. It is called only after a finding, or after many tolerated ones.
 	Prepare func(context.Context) error
-	// Changed names the failpoints in the files that the change touches.
+	// Changed names the failpoints in the files that the change touches, and Change has its lines.
 	Changed []string
+	Change  coverage.Change
 }
 
 const (

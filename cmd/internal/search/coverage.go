@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
@@ -31,10 +32,13 @@ func (s *state) addCoverage(runDir string) {
 func saveCoverage(sys record.System, out string, sum coverage.Sum) error {
 	stored := filepath.Join(out, failpoint.ProfileFile)
 	forGo := filepath.Join(out, coverage.File)
-	if sum.Empty() {
-		return errors.Join(sys.Remove(stored), sys.Remove(forGo))
+	if !sum.Empty() {
+		return errors.Join(sys.Replace(stored, sum.Encode), sys.Replace(forGo, sum.WriteProfile))
 	}
-	return errors.Join(sys.Replace(stored, sum.Encode), sys.Replace(forGo, sum.WriteProfile))
+	if _, err := os.Stat(stored); err == nil { // otherwise a file of that name is not a search's
+		return errors.Join(sys.Remove(forGo), sys.Remove(stored))
+	}
+	return nil
 }
 
 // compareCoverage records the changed lines that no run has executed.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
@@ -48,7 +49,7 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 	}
 	d.SearchPage = func(w io.Writer, result record.Result) error {
 		st.updateLedger(result)
-		return writePage(w, s.Out, l, result)
+		return writePage(w, s.Out, l, st.coverage, result)
 	}
 	return st, damage, nil
 }
@@ -101,8 +102,10 @@ func (s *state) start(ctx context.Context, damage error) error {
 	return s.save()
 }
 
-// save writes the outputs and the ledger.
-func (s *state) save() error { return errors.Join(s.dir.Publish(), s.saveLedger()) }
+// save writes the outputs, the ledger and the coverage.
+func (s *state) save() error {
+	return errors.Join(s.dir.Publish(), s.saveLedger(), saveCoverage(s.System, s.Out, s.coverage))
+}
 
 func (s *state) saveLedger() error {
 	s.updateLedger(s.dir.Result())
@@ -116,11 +119,12 @@ func Refresh(ctx context.Context, d *record.Dir) error {
 		if err != nil {
 			l = emptyLedger(d.Record())
 		}
+		ran, _ := coverage.Read(d.Path) // many servers have no counters
 		d.SearchPage = func(w io.Writer, result record.Result) error {
 			if err != nil {
 				result.Warnings = append(result.Warnings, err.Error())
 			}
-			return writePage(w, d.Path, l, result)
+			return writePage(w, d.Path, l, ran, result)
 		}
 	}
 	return d.Refresh(ctx)

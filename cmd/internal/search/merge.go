@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Merge merges suites or searches into the directory out, and passes the result to show. Searches also get a ledger and
-// a page. An error means that nothing was merged.
+// Merge merges suites or searches into the directory out, and passes the result to show. Searches also get a ledger, a
+// profile and a page. An error means that nothing was merged.
 func Merge(
 	ctx context.Context, sys record.System, nights record.Nights, out string, parts []record.Part,
 	show func(record.Result),
@@ -33,10 +33,11 @@ func Merge(
 		return d.Merge(ctx, parts, nil, show).Suite, nil
 	}
 
-	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, result) }
+	ran := mergeCoverage(parts)
+	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, ran, result) }
 	writeLedger := func(result record.Result) error {
 		l.Findings = copyFindings(out, result)
-		return sys.Replace(filepath.Join(out, ledger.File), l.Encode)
+		return errors.Join(sys.Replace(filepath.Join(out, ledger.File), l.Encode), saveCoverage(sys, out, ran))
 	}
 	return d.Merge(ctx, parts, writeLedger, show).Suite, nil
 }

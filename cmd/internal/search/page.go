@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/reports"
@@ -26,13 +27,15 @@ var pageTemplate = view.Parse("search.html.tmpl", templates)
 // page is the data of the template.
 type page struct {
 	*ledger.Ledger
-	Result           record.Result
-	dir              string
-	Charts           []chart
-	Latest           []ledger.Search // newest first
-	Seconds          []string        // the columns of Pairs
-	Pairs            []pairRow
-	Packages, Groups []group
+	Result  record.Result
+	dir     string
+	Charts  []chart
+	Latest  []ledger.Search // newest first
+	Seconds []string        // the columns of Pairs
+	Pairs   []pairRow
+	Groups  []group
+	// Ran has the packages of which some code ran, and NeverRan the others.
+	Ran, NeverRan []coverage.Package
 }
 
 // A chart shows a total over the runs of all searches.
@@ -50,7 +53,7 @@ type pairRow struct {
 	Points []int
 }
 
-// A group has the failpoints of a package, or related features.
+// A group has related features.
 type group struct {
 	Name   string
 	All    int
@@ -61,9 +64,10 @@ type group struct {
 func (g group) Reached() int { return g.All - len(g.Missed) }
 
 // writePage writes the page of a search, or of merged searches, in the directory dir.
-func writePage(w io.Writer, dir string, l *ledger.Ledger, result record.Result) error {
+func writePage(w io.Writer, dir string, l *ledger.Ledger, ran coverage.Sum, result record.Result) error {
 	const mostSearches = 30
-	p := page{Ledger: l, Result: result, dir: dir, Charts: charts(l), Packages: packages(l.Failpoints)}
+	p := page{Ledger: l, Result: result, dir: dir, Charts: charts(l)}
+	p.Ran, p.NeverRan = ran.Packages()
 	p.Latest = slices.Clone(l.Searches[max(0, len(l.Searches)-mostSearches):])
 	slices.Reverse(p.Latest)
 	p.Result.Findings = slices.Clone(result.Findings)
@@ -123,7 +127,7 @@ func charts(l *ledger.Ledger) (all []chart) {
 		title string
 		of    func(ledger.Sample) int
 	}{
-		{"failpoints reached", func(s ledger.Sample) int { return s.Failpoints }},
+		{"blocks of code reached", func(s ledger.Sample) int { return s.Blocks }},
 		{"different overlaps", func(s ledger.Sample) int { return s.Overlaps }},
 	} {
 		last, highest, runs := c.of(totals), 0, 0
@@ -166,34 +170,7 @@ func pairs(l *ledger.Ledger) (seconds []string, rows []pairRow) {
 	return seconds, rows
 }
 
-// packages groups failpoints by package, those with the most missed ones first.
-func packages(passed map[string]bool) (all []group) {
-	byPackage := map[string]map[string]bool{}
-	for point, ok := range passed {
-		name := packageOf(point)
-		if byPackage[name] == nil {
-			byPackage[name] = map[string]bool{}
-		}
-		byPackage[name][point] = ok
-	}
-	for name, points := range byPackage {
-		all = append(all, groupOf(name, points))
-	}
-	slices.SortFunc(all, func(a, b group) int { return cmp.Or(len(b.Missed)-len(a.Missed), cmp.Compare(a.Name, b.Name)) })
-	return all
-}
-
 func groupOf(name string, reached map[string]bool) group {
 	missed := slices.DeleteFunc(slices.Sorted(maps.Keys(reached)), func(one string) bool { return reached[one] })
 	return group{name, len(reached), missed}
-}
-
-// packageOf returns the top-level package in the name of a generated failpoint, such as "storage" in
-// "storage.wal.WAL.Save~w.mu.Lock". The rest of the name does not say where a deeper package ends and a type begins.
-func packageOf(point string) string {
-	name, _, generated := strings.Cut(point, ".")
-	if !generated {
-		return "placed by the server's authors"
-	}
-	return name
 }

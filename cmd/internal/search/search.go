@@ -14,6 +14,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
@@ -105,6 +106,7 @@ type state struct {
 	workers
 	dir      *record.Dir
 	ledger   *ledger.Ledger
+	coverage coverage.Sum
 	this     ledger.Search
 	rand     *rand.Rand
 	sizes    sizes
@@ -173,6 +175,9 @@ func (s *state) search(ctx context.Context) (err error) {
 		return err
 	}
 	if err := s.runWorkers(ctx); err != nil {
+		return err
+	}
+	if err := s.compareCoverage(); err != nil {
 		return err
 	}
 	return s.compareRates(ctx)
@@ -266,9 +271,11 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 func (s *state) copyLedger(a record.Attempt) (flag string, err error) {
 	tried := ledger.New(s.ledger.Target)
 	tried.Inside.Merge(s.ledger.Inside)
+	tried.Blocks = s.ledger.Blocks
 	s.steerFromTriggers(tried)
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
+		tried.Changed = s.Base.Change.Lines
 	}
 	input := filepath.Join(s.Out, a.Dir, ledger.InputFile)
 	return "--ledger=" + input, s.System.Replace(input, tried.Encode)
@@ -325,6 +332,7 @@ func (s *state) learn(run *Run) {
 	}
 
 	if run.Summary != nil {
+		s.addCoverage(run.Dir)
 		for _, bug := range run.Summary.KnownBugs {
 			if !slices.Contains(s.knownBugs, bug) {
 				s.knownBugs = append(s.knownBugs, bug)

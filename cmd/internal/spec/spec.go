@@ -203,7 +203,7 @@ func (s *Spec) followLedger() error {
 		return fmt.Errorf("--ledger: %w", err)
 	}
 
-	s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Inside).Prefer(l.Preferred)
+	s.Parts.Nemeses = s.Parts.Nemeses.Continue(l.Inside).StallAtRare(l.Blocks, l.Changed).Prefer(l.Preferred)
 	if s.Nemesis == "search" { // any other names its faults
 		for _, family := range l.Omitted {
 			delete(s.Parts.Nemeses, family) // Continue has made a copy
