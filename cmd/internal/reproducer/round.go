@@ -65,14 +65,21 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 	for _, f := range notes.Faults {
 		byStart[f.Began] = f
 	}
+	var steps []step
+	byIndex := map[int]history.Fault{}
+	for _, planned := range recorded.Faults {
+		if f := byStart[load.From+time.Duration(planned.At)]; f.Began <= violation {
+			byIndex[f.Index] = f
+			steps = append(steps, step{Scheduled: planned, id: f.Index}.aheadOfBlock())
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.At, b.At) })
+
 	elections := electionsOf(notes)
 	previous, healed := load.From, load.From
-	for _, planned := range recorded.Faults {
-		f := byStart[load.From+time.Duration(planned.At)]
-		if f.Began > violation {
-			break
-		}
-		s := step{Scheduled: planned, id: f.Index}
+	for _, s := range steps {
+		f := byIndex[s.id]
+		f.Began = load.From + time.Duration(s.At)
 		s.told = slices.ContainsFunc(facts, func(fact story.Fact) bool { return fact.Index == f.Index })
 		s.For = min(s.For, fault.Duration(max(violation-f.InForce, 0)+overrun))
 		s.Leader = leaderAt(elections, f.Began)
@@ -146,6 +153,25 @@ func eventBefore(
 		}
 	}
 	return nil
+}
+
+// aheadOfBlock returns a stall that begins to wait at its block a little before the recorded goroutine came. A history
+// has only the moment of the catch, and the next goroutine may come earlier. Other steps stay as they are.
+func (s step) aheadOfBlock() step {
+	const mostAhead = fault.Duration(500 * time.Millisecond)
+	var stall struct {
+		Block  string         `json:"block"`
+		Waited fault.Duration `json:"waited,omitempty"`
+	}
+	f := *s.Fault
+	if len(f.Deeds) > 1 || json.Unmarshal(f.Deeds[0].With, &stall) != nil || stall.Block == "" {
+		return s
+	}
+	s.At -= min(stall.Waited, mostAhead, s.At)
+	stall.Waited = 0
+	f.Deeds = []fault.Action{{Kind: f.Deeds[0].Kind, Nodes: f.Deeds[0].Nodes, With: encode(stall)}}
+	s.Fault = &f
+	return s
 }
 
 // atFailpoints returns steps that act at the failpoints which this one has hit, and at no other. A recorded fault only
