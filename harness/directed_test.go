@@ -1,6 +1,8 @@
 package harness_test
 
 import (
+	"context"
+	"errors"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -14,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
 
@@ -218,5 +221,46 @@ func TestVariableLoad(t *testing.T) {
 		require.Len(t, nodes[0], 1, "it stays")
 		require.Greater(t, len(nodes[3]), 2, "it hops")
 		require.True(t, nodes[1]["n1"], "it follows the leader")
+	})
+}
+
+// A fault that waits is in the history only from its effect on, and not at all if it misses or is withdrawn.
+func TestAFaultThatWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
+		test.Lanes[0].Deeds["ambush"] = fault.ActionKind{
+			Waits: true,
+			Takes: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
+			Do: func(ctx context.Context, in *fault.Injection, a fault.Action) error {
+				if !wait.Sleep(ctx, 2*time.Second) || a.Nodes[0] == "n1" {
+					return errors.New("nothing came")
+				}
+				in.Saw("held", a.Nodes)
+				return nil
+			},
+		}
+		ambush := func(node string) *fault.Fault {
+			return &fault.Fault{Family: "ambush", Nodes: []string{node}, Deeds: []fault.Action{{Kind: "ambush", Nodes: []string{node}}}}
+		}
+		p := &plan{moves: []fault.Move{
+			{Start: ambush("n1"), Wait: time.Hour},
+			{Start: ambush("n2"), Wait: time.Second},
+			{Heal: []int{1}, Wait: time.Hour},
+			{Start: ambush("n3"), Wait: time.Hour},
+			{Wait: time.Second},
+			{Heal: []int{2}, Wait: time.Hour},
+		}}
+		test.Lanes[0].Direct = func() fault.Director { return p }
+		h, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+
+		require.Empty(t, p.views[1].Standing, "it has missed")
+		require.Empty(t, p.views[3].Standing, "it was withdrawn")
+		require.Equal(t, p.views[2].Elapsed, p.views[3].Elapsed, "at once")
+		faults := h.Notes().Faults
+		require.Len(t, faults, 1)
+		require.Equal(t, []string{"n3"}, faults[0].Took.Frozen)
+		require.True(t, faults[0].Confirmed)
+		require.InDelta(t, faults[0].InForce, faults[0].Began, float64(time.Millisecond))
 	})
 }

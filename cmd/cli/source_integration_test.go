@@ -5,7 +5,9 @@ package cli
 import (
 	"bytes"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/targets/described"
 )
@@ -43,4 +46,48 @@ func TestAProgramIsBuiltFromItsTargetFile(t *testing.T) {
 		requireExit(t, child.Valid, "run", "--target", file, "--fleet", fleet, "--profile", "fixed", "--nodes", "2", "--keys", "1",
 			"--rate", "200", "--nemesis", stallFills, "--fail-fast", "--expect", "invalid:linear", "-o", t.TempDir())
 	}
+}
+
+// A search names the lines of a change that did not run, stalls in those that do, and writes a profile that Go reads.
+func TestASearchSaysWhichChangedCodeRan(t *testing.T) {
+	const change = `package main; import "time"
+
+func init() {
+	go func() {
+		for tick := range time.Tick(10 * time.Millisecond) {
+			if tick.IsZero() {
+				println("never")
+			}
+		}
+	}()
+}
+`
+	base, dir := t.TempDir(), t.TempDir()
+	require.NoError(t, os.CopyFS(base, os.DirFS("testdata/cached")))
+	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/cached")))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "change.go"), []byte(change), 0o644))
+
+	for _, fleet := range []string{"netns", "docker"} {
+		out := t.TempDir()
+		_, _, errs := typed(t, "search", "--target", filepath.Join(dir, "store.yaml"), "--fleet", fleet, "--base", base,
+			"--nodes=2", "--time-limit=8s", "--time-budget=1s", "--seed=3", "-o", out)
+		require.Contains(t, errs, "no run executed these changed lines of "+filepath.Join(dir, "change.go")+": 7\n")
+
+		cover := exec.CommandContext(t.Context(), "go", "tool", "cover", "-func", filepath.Join(out, "coverage.out"))
+		cover.Dir = dir
+		report, err := cover.CombinedOutput()
+		require.NoError(t, err, "%s", report)
+		require.Regexp(t, `change.go:3:\s+init\s+75.0%`, string(report))
+	}
+
+	out := t.TempDir()
+	input := filepath.Join(out, "input.json")
+	require.NoError(t, os.WriteFile(input, []byte(`{"version":1,"target":"cached","changed":{"cached/change.go":[6]}}`), 0o644))
+	typed(t, "run", "--target", filepath.Join(dir, "store.yaml"), "--fleet=docker", "--profile=search", "--ledger", input,
+		"--nodes=2", "--time-limit=8s", "--seed=3", "-o", out)
+	h, _, err := history.ReadDir(filepath.Join(out, "latest"))
+	require.NoError(t, err)
+	require.True(t, slices.ContainsFunc(h.Notes().Faults, func(f history.Fault) bool {
+		return f.Confirmed && len(f.Took.Frozen) == 1 && bytes.Contains(f.Evidence, []byte("cached/change.go:6"))
+	}))
 }

@@ -35,6 +35,7 @@ type fakeNode struct {
 }
 
 var _ interface {
+	node.BlockCounter
 	node.ClockSetter
 	node.Corruptible
 	node.FailpointSetter
@@ -243,6 +244,12 @@ func (n *fakeNode) Failpoints(context.Context) ([]failpoint.Point, error) {
 	return []failpoint.Point{{Name: "beforeSave", CanFail: true}, {Name: "store.Write.1", Wakes: true}}, nil
 }
 
+// Profile implements [node.BlockCounter], for a program of one block.
+func (n *fakeNode) Profile(context.Context, string) (failpoint.Profile, error) {
+	table := failpoint.Table([]failpoint.Block{{Function: "store.Write", File: "store/write.go", ID: "1"}})
+	return failpoint.Profile{Program: "fake", Table: table, Passes: []uint32{failpoint.MaxPasses}}, nil
+}
+
 // SetTrap implements [node.FailpointSetter]: a node that runs reaches all failpoints at once.
 func (n *fakeNode) SetTrap(_ context.Context, trap failpoint.Trap) (wait func() (string, error), err error) {
 	n.fake.mu.Lock()
@@ -251,7 +258,14 @@ func (n *fakeNode) SetTrap(_ context.Context, trap failpoint.Trap) (wait func() 
 		return nil, errInert
 	}
 	n.erred = n.erred || trap.Fail
-	return func() (string, error) { return slices.Sorted(maps.Keys(trap.After))[0], nil }, nil
+	places := slices.Sorted(maps.Keys(trap.After))
+	if slices.Contains(trap.Blocks, 1) {
+		places = append(places, "0")
+	}
+	if len(places) == 0 {
+		return func() (string, error) { return "", failpoint.ErrNotReached }, nil
+	}
+	return func() (string, error) { return places[0], nil }, nil
 }
 
 // Plug implements [node.Unplugger].

@@ -174,9 +174,9 @@ func TestWhichPackagesGetFailpoints(t *testing.T) {
 
 func TestPlacesWithOneNameAreOneFailpoint(t *testing.T) {
 	table := pointTable([]failpoint.Point{{Name: "a", Source: "x.go:1", CanFail: true}, {Name: "a", Source: "y.go:2"}})
-	require.Contains(t, string(table),
-		"{\n\t\t"+`"a": {Name: "a", Numbered: "", Source: "x.go:1 or y.go:2", CanFail: false, Wakes: false},`+"\n\t}")
+	require.Equal(t,
+		"\t\t"+`"a": {Name: "a", Numbered: "", Source: "x.go:1 or y.go:2", CanFail: false, Wakes: false},`+"\n", table)
 
 	table = pointTable([]failpoint.Point{{Name: "p.f~a.Lock", Numbered: "p.f.1"}, {Name: "p.f~b.Lock", Numbered: "p.f.1"}})
-	require.Contains(t, string(table), `"p.f.1": {Name: "p.f~a.Lock~or~b.Lock", Numbered: "p.f.1"`)
+	require.Contains(t, table, `"p.f.1": {Name: "p.f~a.Lock~or~b.Lock", Numbered: "p.f.1"`)
 }

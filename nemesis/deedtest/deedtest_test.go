@@ -56,6 +56,7 @@ var (
 		"lose-power-at": {Kind: "lose-power-at", Nodes: []string{"n2", "n4"}, With: json.RawMessage(`{"draw":3,"rare":true,"torn":7}`)},
 		"stall-at":      {Kind: "stall-at", Nodes: []string{"n1", "n3"}, With: json.RawMessage(`{"point":"beforeSave","for":"50ms"}`)},
 		"freeze":        {Kind: "freeze", Nodes: []string{"n1", "n2"}, With: json.RawMessage(`{"goroutines":2,"draw":3}`)},
+		"stall-block":   {Kind: "stall-block", Nodes: []string{"n1"}, With: json.RawMessage(`{"block":"store.Write~block.1"}`)},
 		"large-entry":   {Kind: "large-entry", Nodes: []string{"n1"}},
 		"large-state":   {Kind: "large-state", Nodes: []string{"n1"}},
 		"snapshot":      {Kind: "snapshot", Nodes: []string{"n3"}},

@@ -32,34 +32,30 @@ func NewChange(files []programs.ChangedFile) Change {
 // changedLines returns the lines of code in after that are new. Where lines were only removed, their two neighbours
 // stand for them: taking out a check changes a program as much as adding one.
 func changedLines(before, after string) (changed []int) {
-	lines := strings.Split(after, "\n")
-	for _, edit := range udiff.Lines(after, before) { // its offsets are those of the first text
-		first := 1 + strings.Count(after[:edit.Start], "\n")
-		last := first + strings.Count(strings.TrimSuffix(after[edit.Start:edit.End], "\n"), "\n")
-		if edit.Start == edit.End && slices.ContainsFunc(strings.Split(edit.New, "\n"), isCode) {
-			first--
-			for first > 1 && !isCode(lines[first-1]) {
-				first--
-			}
-			for last < len(lines) && !isCode(lines[last-1]) {
-				last++
-			}
-		} else if edit.Start == edit.End {
-			continue
+	oldCode, _ := codeOf(before)
+	code, numbers := codeOf(after)
+	for _, edit := range udiff.Lines(code, oldCode) { // its offsets are those of the first text
+		from := strings.Count(code[:edit.Start], "\n")
+		to := from + strings.Count(code[edit.Start:edit.End], "\n")
+		if from == to {
+			from = max(from-1, 0)
+			to = min(to+1, len(numbers))
 		}
-		for n := max(first, 1); n <= last; n++ {
-			if isCode(lines[n-1]) {
-				changed = append(changed, n)
-			}
-		}
+		changed = append(changed, numbers[from:to]...)
 	}
-	slices.Sort(changed)
 	return slices.Compact(changed)
 }
 
-func isCode(line string) bool {
-	line = strings.TrimSpace(line)
-	return line != "" && !strings.HasPrefix(line, "//")
+// codeOf returns a file without its blank lines and those that are comments, and the numbers of the others.
+func codeOf(text string) (code string, numbers []int) {
+	var b strings.Builder
+	for i, line := range strings.Split(text, "\n") {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "//") {
+			b.WriteString(line + "\n")
+			numbers = append(numbers, i+1)
+		}
+	}
+	return b.String(), numbers
 }
 
 // inRepository returns the path of a file below the top of its git repository, as annotations need it. Outside of one,

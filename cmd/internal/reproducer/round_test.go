@@ -167,3 +167,17 @@ func TestWindowsBeginWithTheFaultsNearTheStory(t *testing.T) {
 		require.Len(t, windows[len(windows)-1].steps, 20)
 	}
 }
+
+func TestAStallWaitsAheadOfItsGoroutine(t *testing.T) {
+	h := newRecording(t)
+	h.kill(7000, "n5")
+	h.fault(7110, 300, "freeze:block", `"deed":"stall-block","nodes":["n4"],`+
+		`"with":{"draw":7,"density":0.01,"block":"raft.restore~block.1a2b3c","waited":"2s"}`)
+	r := roundOf(&h.History, 8*time.Second, nil)
+
+	require.Len(t, r.steps, 2)
+	require.Equal(t, 6610*time.Millisecond, time.Duration(r.steps[0].At), "it precedes the fault that leads to the block")
+	require.Equal(t, 300*time.Millisecond, time.Duration(r.steps[0].For))
+	require.JSONEq(t, `{"block":"raft.restore~block.1a2b3c"}`, string(r.steps[0].Fault.Deeds[0].With))
+	require.Contains(t, strings.Join(scheduleOf(t, r), "\n"), "at 1.39s kill n5 for 100ms")
+}

@@ -307,8 +307,7 @@ func TestPage(t *testing.T) {
 	require.Contains(t, earlier, "state/diverged")
 	require.Contains(t, earlier, "reproduced it in 4 of 5 tries")
 	require.NotContains(t, earlier, "report of a run", "its directory is not here")
-	require.Contains(t, earlier, "<li>defragBeforeRename</li>")
-	require.NotContains(t, earlier, "<li>defragBeforeCopy</li>")
+	require.Contains(t, earlier, "No run of this search has counted the blocks")
 }
 
 // ctrlC interrupts a search after its first run.

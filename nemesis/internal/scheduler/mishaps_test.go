@@ -66,7 +66,7 @@ func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
 func TestARunWithMishapsKeepsItsLeaderAfterTheOpening(t *testing.T) {
 	const faultTime = time.Minute
 	for seed := range uint64(8) {
-		s, v := Search(builtIn()).(*search), searchView(5)
+		s, v := &search{Catalogue: builtIn()}, searchView(5)
 		v.Seed = seedFor(onMishaps)
 		v.MajorityServes = true
 		v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}, "n4": {}, "n5": {}}

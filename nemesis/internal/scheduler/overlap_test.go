@@ -212,7 +212,7 @@ func TestOverlapsNeedFailpoints(t *testing.T) {
 	withOverlaps := func(v fault.View) (runs int) {
 		for seed := range uint64(Turns) {
 			v.Seed = seed
-			s := Search(builtIn()).(*search)
+			s := &search{Catalogue: builtIn()}
 			s.Next(rand.New(rand.NewPCG(seed, 1)), v)
 			if _, ok := s.chosen.inner.(*overlapping); ok {
 				runs++

@@ -1,0 +1,96 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
+)
+
+// stalledRun is what a simulated run of a search has done.
+type stalledRun struct {
+	stalls, probes int
+	lastStall      time.Duration
+	stalled        time.Duration // the sum of the durations of the stalls
+	beside         map[string]bool
+}
+
+// runWithStalls plays a search in a cluster whose faults take effect at once, except that a stall needs catchAfter.
+func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalledRun {
+	const length = 2 * time.Minute
+	run := stalledRun{beside: map[string]bool{}}
+	s, r := Search(builtIn()).(*stalls), rand.New(rand.NewPCG(v.Seed, 1))
+	v.MajorityServes = true
+	v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}}
+	armed := map[int]time.Duration{}
+	for id := 0; v.Elapsed < length; id++ {
+		v.Left = length - v.Elapsed
+		for i, f := range v.Standing {
+			if isWaiting(f) && v.Elapsed >= armed[f.ID]+catchAfter {
+				v.Standing[i].Changing = false
+				v.Standing[i].Since = v.Elapsed
+				run.stalls++
+				run.lastStall = v.Elapsed
+			}
+		}
+
+		m := s.Next(r, v)
+		if len(m.Probe) > 0 {
+			run.probes++
+			require.False(t, slices.ContainsFunc(v.Standing, isStall), "a stall would void the probe")
+		}
+		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
+			healed := slices.Contains(m.Heal, f.ID)
+			if healed && isStall(f) && !f.Changing {
+				run.stalled += v.Elapsed - f.Since
+			}
+			return healed
+		})
+		if m.Start != nil {
+			f := fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed}
+			if isStall(f) {
+				f.Changing = true
+				f.Since = 0
+				armed[id] = v.Elapsed
+				require.Equal(t, len(v.Avoid) > 0, strings.Contains(string(m.Start.Deeds[0].With), `"outside":"raft"`))
+			} else if s.beside != nil {
+				run.beside[m.Start.Family] = true
+			}
+			v.Standing = append(v.Standing, f)
+		}
+		v.Elapsed += max(m.Wait, time.Millisecond)
+	}
+	return run
+}
+
+func TestStallsGoAlongWithASearch(t *testing.T) {
+	v := searchView(3)
+	v.Seed = seedFor(onRareScenarios)
+	run := runWithStalls(t, v, 200*time.Millisecond)
+	require.Greater(t, run.stalls, 20)
+	require.Greater(t, run.probes, 3)
+	require.Less(t, run.stalled.Minutes()/2, 2.5*stalledShare, "most of the run is free of them")
+	require.True(t, run.beside["kill"] || run.beside["power"], "%v", run.beside)
+	require.True(t, run.beside["partition"] || run.beside["move-leader"], "%v", run.beside)
+
+	idle := runWithStalls(t, v, time.Hour)
+	require.Greater(t, idle.probes, 3, "stalls that wait are withdrawn for a probe")
+
+	v.Avoid = []string{target.StalledGoroutines, target.RepeatedTransfers}
+	require.False(t, runWithStalls(t, v, 200*time.Millisecond).beside["move-leader"])
+}
+
+func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {
+	v := searchView(3)
+	v.Seed = seedFor(onMishaps)
+	run := runWithStalls(t, v, 200*time.Millisecond)
+	require.Positive(t, run.stalls)
+	require.Less(t, run.lastStall, time.Minute)
+}

@@ -1,0 +1,64 @@
+package nemesis
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/failpoint"
+)
+
+// counted is a node that has these passes of five blocks, of which the last is in a Raft library.
+type counted []uint32
+
+func (c counted) Profile(context.Context, string) (failpoint.Profile, error) {
+	var blocks []failpoint.Block
+	for i, function := range []string{"kv.put", "kv.elect", "kv.restore", "kv.repair", "raft.step"} {
+		blocks = append(blocks, failpoint.Block{Function: function, File: "kv.go", ID: "1", Line: 10 * i, EndLine: 10*i + 5})
+	}
+	return failpoint.Profile{Program: "p", Table: failpoint.Table(blocks), Passes: c}, nil
+}
+
+// timesChosen returns how often each block is in 4,000 traps.
+func timesChosen(t *testing.T, c *blockChooser, n counted, s stallSettings) (times [5]int) {
+	c.programs = map[string]*programBlocks{}
+	program, err := c.read(t.Context(), "n1", n)
+	require.NoError(t, err)
+	for s.Draw = range uint64(4000) {
+		chosen, err := c.choose(program, s)
+		require.NoError(t, err)
+		for i := range times {
+			times[i] += int(chosen[0] >> i & 1)
+		}
+	}
+	return times
+}
+
+func TestRarerBlocksAreChosenMoreOften(t *testing.T) {
+	earlier := map[string]uint64{
+		"kv.put~block.1": 99 * failpoint.MaxPasses, "kv.elect~block.1": 400, "kv.restore~block.1": 40,
+	}
+	times := timesChosen(t, &blockChooser{earlier: earlier}, counted{255, 0, 0, 0, 0}, stallSettings{Density: 0.04})
+	require.Zero(t, times[0], "it is busy")
+	require.InDelta(t, 40, times[1], 20)
+	require.InDelta(t, 400, times[2], 60)
+	require.InDelta(t, 4000*mostChance, times[3], 60, "no run has passed it")
+
+	times = timesChosen(t, &blockChooser{earlier: earlier}, counted{255, 0, 0, 255, 0}, stallSettings{Density: 0.04})
+	require.Zero(t, times[3], "it is new to the ledger, but busy in this run")
+}
+
+func TestChangedBlocksComeFirst(t *testing.T) {
+	c := &blockChooser{changed: map[string][]int{"kv.go": {3, 17, 41}, "other.go": {21}}}
+	times := timesChosen(t, c, counted{255, 255, 255, 255, 255}, stallSettings{Density: 0.01, Outside: "raft"})
+	require.Equal(t, [5]int{4000}, times)
+}
+
+func TestANamedBlockIsTheOnlyOne(t *testing.T) {
+	c := &blockChooser{}
+	require.Equal(t, [5]int{4000}, timesChosen(t, c, counted{255, 0, 0, 0, 0}, stallSettings{Block: "kv.put~block.1"}))
+
+	_, err := c.choose(c.programs["p"], stallSettings{Block: "kv.put~block.2", Density: 1})
+	require.ErrorIs(t, err, errNoStatement, "a stall elsewhere would make a live bug look fixed")
+}
