@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -106,14 +103,19 @@ func (c *blockChooser) stall(ctx context.Context, in *fault.Injection, nodes []s
 	return nil
 }
 
+// A stallable node has counters and traps.
+type stallable interface {
+	node.BlockCounter
+	node.FailpointSetter
+}
+
 // catch holds a goroutine until ctx ends, and returns its block.
 func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) (b failpoint.Block, err error) {
-	counter, counts := n.(node.BlockCounter)
-	setter, sets := n.(node.FailpointSetter)
-	if !counts || !sets {
+	setter, ok := n.(stallable)
+	if !ok {
 		return b, unsupported("stall nodes at blocks")
 	}
-	program, err := c.read(ctx, n.Name(), counter)
+	program, err := c.read(ctx, n.Name(), setter)
 	if err != nil {
 		return b, err
 	}
@@ -143,117 +145,4 @@ func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) 
 	defer c.mu.Unlock()
 	program.untried = slices.DeleteFunc(program.untried, func(other int) bool { return other == i })
 	return program.blocks[i], nil
-}
-
-// A blockChooser chooses where to stall. It adds what the members of its run have passed to the counts of earlier runs.
-type blockChooser struct {
-	earlier map[string]uint64
-	changed map[string][]int
-
-	mu       sync.Mutex
-	programs map[string]*programBlocks // by ID; members may run different versions
-	latest   string
-}
-
-// programBlocks is what a run knows of the blocks of one program.
-type programBlocks struct {
-	id      string
-	blocks  []failpoint.Block
-	earlier []uint64
-	byNode  map[string][]uint32
-	// untried has the changed blocks at which the run has not stalled yet.
-	untried []int
-}
-
-// read takes the counters of a node, and returns its program.
-func (c *blockChooser) read(ctx context.Context, name string, n node.BlockCounter) (*programBlocks, error) {
-	c.mu.Lock()
-	known := c.latest
-	c.mu.Unlock()
-	profile, err := n.Profile(ctx, known)
-	if err != nil {
-		return nil, err
-	}
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := c.programs[profile.Program]
-	if p == nil {
-		p = &programBlocks{id: profile.Program, byNode: map[string][]uint32{}}
-		if p.blocks, err = profile.Blocks(); err != nil {
-			return nil, err
-		}
-		for i, b := range p.blocks {
-			p.earlier = append(p.earlier, c.earlier[b.Name()])
-			if slices.ContainsFunc(c.changed[b.File], func(line int) bool { return b.Line <= line && line <= b.EndLine }) {
-				p.untried = append(p.untried, i)
-			}
-		}
-		c.programs[p.id] = p
-	}
-	c.latest = p.id
-	if len(profile.Passes) == len(p.blocks) {
-		p.byNode[name] = profile.Passes
-	}
-	return p, nil
-}
-
-const (
-	// busyPasses is the mean number of passes of a process above which a block is not rare. Failpoints cover such code.
-	busyPasses = 32
-	// mostChance leaves the later blocks of a rare procedure a chance, because the first chosen block masks them.
-	mostChance = 1.0 / 8
-)
-
-// choose returns the blocks of a trap, as in [failpoint.Trap].
-func (c *blockChooser) choose(p *programBlocks, s stallSettings) ([]byte, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	chosen := make([]byte, (len(p.blocks)+7)/8)
-	if s.Block != "" {
-		i := slices.IndexFunc(p.blocks, func(b failpoint.Block) bool {
-			return strings.HasPrefix(s.Block, b.Function) && b.Name() == s.Block
-		})
-		if i < 0 {
-			return nil, fmt.Errorf("%q: %w", s.Block, errNoStatement)
-		}
-		chosen[i/8] |= 1 << (i % 8)
-		return chosen, nil
-	}
-
-	chances := p.chances(s.Density)
-	r := rand.New(rand.NewPCG(s.Draw, 0))
-	for i, chance := range chances {
-		if r.Float64() < chance && (s.Outside == "" || !strings.HasPrefix(p.blocks[i].Function, s.Outside+".")) {
-			chosen[i/8] |= 1 << (i % 8)
-		}
-	}
-	return chosen, nil
-}
-
-// chances returns the chance of each block to be in a trap. It is inverse to how often the block is passed. Each rare
-// block then gets about the same share of the stalls, whether it runs at each election or once a night.
-func (p *programBlocks) chances(density float64) []float64 {
-	own := make([]uint64, len(p.blocks))
-	for _, counts := range p.byNode {
-		for i, n := range counts {
-			own[i] += uint64(n)
-		}
-	}
-	// Each process counts its busiest blocks up to the limit.
-	ownProcesses := max(1, float64(slices.Max(own))/failpoint.MaxPasses)
-	processes := ownProcesses + float64(slices.Max(p.earlier))/failpoint.MaxPasses
-
-	chances := make([]float64, len(own))
-	for i := range chances {
-		mean := float64(p.earlier[i]+own[i]+1) / processes
-		busy := max(mean, float64(own[i])/ownProcesses) > busyPasses // earlier servers may have lacked it
-		if !busy {
-			chances[i] = min(density/mean, mostChance)
-		}
-	}
-	for _, i := range p.untried {
-		chances[i] = 1
-	}
-	return chances
 }

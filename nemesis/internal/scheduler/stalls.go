@@ -26,8 +26,8 @@ type stalls struct {
 	spent time.Duration
 	// armed has the time at which each member last got a stall.
 	armed map[string]time.Duration
-	// beside, if set, crashes a member or deposes the leader during a stall. The search waits for it.
-	beside *play
+	// beside may be nil. The search waits until it is over.
+	beside *besideStall
 	// probe is a move of the search that waits until no stall is left, because a stall would void its result.
 	probe *fault.Move
 }
@@ -38,6 +38,8 @@ const (
 	stalledShare = 0.25
 	// besideOneIn is how many stalls there are for each with another fault.
 	besideOneIn = 5
+	// longestStall ends a stall even if the fault beside it is not over, which may be waiting for the goroutine.
+	longestStall = 3 * time.Second
 	// rearmInterval keeps a member that cannot be stalled from being asked all the time.
 	rearmInterval = 100 * time.Millisecond
 )
@@ -82,7 +84,7 @@ func (s *stalls) Next(r *rand.Rand, v fault.View) fault.Move {
 	return m
 }
 
-// review plans the stalls that have caught a goroutine. It returns those to heal or withdraw now, and the time of the
+// review plans the stalls that have caught a goroutine. It returns those to heal now, and the time of the
 // next review.
 func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []int, next time.Duration) {
 	next = v.Elapsed + rearmInterval
@@ -93,15 +95,17 @@ func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []i
 		if _, planned := s.ends[f.ID]; !planned {
 			// Most races are lost within a heartbeat, but some need an election or a timeout to pass.
 			length := time.Duration(random.LogUniform(r, 0.5, 4) * float64(electionTimeout(v)))
-			length = min(max(length, minHold), LongestDelay/2)
+			length = min(max(length, minHold), longestStall)
 			s.ends[f.ID] = f.Since + length
 			s.spent += length
 			s.planBeside(r, v, f)
 		}
-		if s.ends[f.ID] <= v.Elapsed {
+		switch end := s.ends[f.ID]; {
+		case end > v.Elapsed:
+			next = min(next, end)
+		case !s.beside.holds(f.ID) || v.Elapsed >= f.Since+longestStall:
 			due = append(due, f.ID)
 		}
-		next = min(next, s.ends[f.ID])
 	}
 	return due, next
 }
@@ -113,21 +117,46 @@ func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
 	if s.beside != nil || s.probe != nil || busy || r.IntN(besideOneIn) > 0 {
 		return
 	}
-	p := &play{Catalogue: s.inner.Catalogue, faults: map[faultKey][]int{}, roles: roles{subject: stall.Fault.Nodes}}
-	a, role := crash, subject
-	steps := []step{sleep(r, 0.05, 0.4), begin(a, role), awaitEffect}
-	if canDepose := len(v.Leaders) > 0 && len(v.Nodes) >= minNodes; canDepose && r.IntN(2) == 0 {
-		a, role = isolate, leader
-		if p.supports(v, "move-leader") && !slices.Contains(v.Avoid, target.RepeatedTransfers) && r.IntN(2) == 0 {
-			a = handOver
-		}
-		p.roles[leader] = v.Leaders[:1]
-		steps = []step{begin(a, role), awaitSuccessor(patience / 2)}
-		s.ends[stall.ID] += electionTimeout(v)
+	p := &play{
+		Catalogue: s.inner.Catalogue, roles: roles{subject: stall.Fault.Nodes},
+		faults: map[faultKey][]int{}, background: map[faultKey]bool{},
 	}
-	p.steps = append(steps, heal(a, role), awaitEffect)
-	s.beside = p
+	risky := len(v.Standing) > 0 && slices.Contains(v.Avoid, target.RepeatedTransfers)
+	switch canDepose := len(v.Leaders) > 0 && len(v.Nodes) >= minNodes; {
+	case !canDepose || r.IntN(3) == 0:
+		p.steps = []step{sleep(r, 0.05, 0.4), begin(crash, subject), awaitEffect}
+	case p.supports(v, "move-leader") && !risky && r.IntN(3) > 0:
+		// If the member leads again, its goroutine resumes in the same role, but in another term.
+		p.steps = append([]step{recast, transfer(peer), awaitHandOver}, maybe(r, recast, transfer(subject), awaitHandOver)...)
+	case p.observable(v, isolation(v, v.Leaders[0])):
+		p.steps = []step{recast, begin(isolate, leader), awaitSuccessor(patience / 2)}
+	default:
+		return
+	}
+	p.steps = append(p.steps, surface(), healAll)
+	s.beside = &besideStall{play: p, stall: stall.ID}
+	for _, f := range v.Standing {
+		s.beside.foreign = append(s.beside.foreign, f.ID)
+	}
 }
+
+// A besideStall crashes a member or deposes the leader while a stall lasts.
+type besideStall struct {
+	*play
+	stall int
+	// foreign are the faults of the search, which the play must not heal.
+	foreign []int
+}
+
+func (b *besideStall) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
+	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
+		return slices.Contains(b.foreign, f.ID)
+	})
+	return b.play.next(r, v)
+}
+
+// holds reports whether a stall must go on. It ends before the faults are healed, because those may wait for it.
+func (b *besideStall) holds(stall int) bool { return b != nil && b.stall == stall && len(b.steps) > 1 }
 
 // arm returns a stall for a member in which none waits, or nil.
 func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Fault {

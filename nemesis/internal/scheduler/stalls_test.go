@@ -48,6 +48,9 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 		}
 		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
 			healed := slices.Contains(m.Heal, f.ID)
+			if healed && s.beside != nil {
+				require.NotContains(t, s.beside.foreign, f.ID, "it belongs to a scenario")
+			}
 			if healed && isStall(f) && !f.Changing {
 				run.stalled += v.Elapsed - f.Since
 			}
@@ -62,6 +65,9 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 				require.Equal(t, len(v.Avoid) > 0, strings.Contains(string(m.Start.Deeds[0].With), `"outside":"raft"`))
 			} else if s.beside != nil {
 				run.beside[m.Start.Family] = true
+				if m.Start.Family == "move-leader" && len(v.Avoid) > 0 {
+					require.Empty(t, s.beside.foreign, "the receiver may be unable to answer")
+				}
 			}
 			v.Standing = append(v.Standing, f)
 		}
@@ -84,7 +90,7 @@ func TestStallsGoAlongWithASearch(t *testing.T) {
 	require.Greater(t, idle.probes, 3, "stalls that wait are withdrawn for a probe")
 
 	v.Avoid = []string{target.StalledGoroutines, target.RepeatedTransfers}
-	require.False(t, runWithStalls(t, v, 200*time.Millisecond).beside["move-leader"])
+	require.Positive(t, runWithStalls(t, v, 200*time.Millisecond).stalls)
 }
 
 func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {

@@ -9,15 +9,24 @@ import (
 	"github.com/sunder-dev/sunder/harness/failpoint"
 )
 
-// counted is a node that has these passes of five blocks, of which the last is in a Raft library.
+// counted is a node that has these passes of five blocks, of which the last is in a Raft library without failpoints.
 type counted []uint32
 
 func (c counted) Profile(context.Context, string) (failpoint.Profile, error) {
 	var blocks []failpoint.Block
 	for i, function := range []string{"kv.put", "kv.elect", "kv.restore", "kv.repair", "raft.step"} {
-		blocks = append(blocks, failpoint.Block{Function: function, File: "kv.go", ID: "1", Line: 10 * i, EndLine: 10*i + 5})
+		blocks = append(blocks, failpoint.Block{Function: function, File: "core/kv.go", ID: "1", Line: 10 * i, EndLine: 10*i + 5})
 	}
+	blocks[4].File = "raft/raft.go"
 	return failpoint.Profile{Program: "p", Table: failpoint.Table(blocks), Passes: c}, nil
+}
+
+func (counted) Failpoints(context.Context) ([]failpoint.Point, error) {
+	return []failpoint.Point{{Source: "core/lock.go:1"}}, nil
+}
+
+func (counted) SetTrap(context.Context, failpoint.Trap) (func() (string, error), error) {
+	panic("no test sets one")
 }
 
 // timesChosen returns how often each block is in 4,000 traps.
@@ -41,16 +50,17 @@ func TestRarerBlocksAreChosenMoreOften(t *testing.T) {
 	}
 	times := timesChosen(t, &blockChooser{earlier: earlier}, counted{255, 0, 0, 0, 0}, stallSettings{Density: 0.04})
 	require.Zero(t, times[0], "it is busy")
-	require.InDelta(t, 40, times[1], 20)
+	require.InDelta(t, 10, times[1], 8)
 	require.InDelta(t, 400, times[2], 60)
 	require.InDelta(t, 4000*mostChance, times[3], 60, "no run has passed it")
+	require.InDelta(t, 4000*mostChance*marginalWeight, times[4], 20)
 
 	times = timesChosen(t, &blockChooser{earlier: earlier}, counted{255, 0, 0, 255, 0}, stallSettings{Density: 0.04})
 	require.Zero(t, times[3], "it is new to the ledger, but busy in this run")
 }
 
 func TestChangedBlocksComeFirst(t *testing.T) {
-	c := &blockChooser{changed: map[string][]int{"kv.go": {3, 17, 41}, "other.go": {21}}}
+	c := &blockChooser{changed: map[string][]int{"core/kv.go": {3, 17}, "raft/raft.go": {21, 41}}}
 	times := timesChosen(t, c, counted{255, 255, 255, 255, 255}, stallSettings{Density: 0.01, Outside: "raft"})
 	require.Equal(t, [5]int{4000}, times)
 }
