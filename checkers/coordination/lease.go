@@ -39,7 +39,7 @@ func (c lease) Check(ctx context.Context, h *history.History) checking.Result {
 
 func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 	excuses := excuse.For(h)
-	all, err := leasesOf(b, h, excuses)
+	all, err := leasesOf(b, h)
 	if odd := (phantomRead{}); errors.As(err, &odd) {
 		return checkutil.WithCaveat(h, odd.invalid())
 	}
@@ -53,7 +53,8 @@ func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 		return l.overdue(final.From, excuses)
 	}
-	dropFastRenewals(h, all, excuses)
+	dropStaleRefusals(all, excuses)
+	dropFastRenewals(all, excuses)
 	keys := tenanciesOf(b, h, all)
 	var found []checking.Violation
 	// Refused grants come last. They are skipped if another lease of the key has a violation, which could make a
@@ -73,7 +74,7 @@ func (lease) check(b *budget.Budget, h *history.History) checking.Result {
 			known := find.early && find.attribute(l, excuses)
 			violations := []*leaseViolation{find}
 			// Any finding may be tolerated or accepted, and must not hide that the key came back.
-			for _, later := range []*leaseViolation{l.readAfterEnd(), l.renewedAfterEnd()} {
+			for _, later := range []*leaseViolation{l.readAfterEnd(), l.renewedAfterEnd(), l.readAfterRefusal()} {
 				if later != nil && later.variant != find.variant {
 					violations = append(violations, later)
 				}
@@ -160,7 +161,7 @@ type extension struct {
 func (e extension) until() time.Duration { return e.Call.At + e.ttl }
 
 // leasesOf returns the leases of a history in the order of their grants.
-func leasesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) ([]*grantedLease, error) {
+func leasesOf(b *budget.Budget, h *history.History) ([]*grantedLease, error) {
 	byValue := make(map[uint64]*grantedLease)
 	var all []*grantedLease
 	for op := range checkutil.Budgeted(b, 0, h.Ops()) {
@@ -187,11 +188,7 @@ func leasesOf(b *budget.Budget, h *history.History, excuses *excuse.Ledger) ([]*
 		}
 		switch {
 		case op.Return.Kind == history.Fail:
-			if op.Return.Err != history.Gone || op.Call.F == "grant" {
-				continue
-			}
-			if op.Call.F == "revoke" || !excuses.Excuses(l.grant.Call.Index, op.Call.Node, op.Call.At, op.Return.At,
-				excuse.Handover, excuse.NewLeader) {
+			if op.Return.Err == history.Gone && op.Call.F != "grant" {
 				l.refusals = append(l.refusals, op)
 			}
 		case op.Call.F == "revoke":
@@ -360,6 +357,24 @@ func (l *grantedLease) readAfterEnd() *leaseViolation {
 		}
 	}
 	return nil
+}
+
+// readAfterRefusal looks for a read of the lease's value after a call was refused because the lease was gone.
+func (l *grantedLease) readAfterRefusal() *leaseViolation {
+	for _, op := range l.refusals {
+		if l.once && op.Call.At > l.there && l.last.Call.At > op.Return.At {
+			return wronglyGone(op, l.last)
+		}
+	}
+	return nil
+}
+
+// wronglyGone is the violation of a refusal that a later call contradicts.
+func wronglyGone(refusal, later history.Op) *leaseViolation {
+	return &leaseViolation{variant: "wrongly-gone", why: fmt.Sprintf(
+		"was reported gone while it existed: the %s at %s was refused, and the %s of %s found the lease",
+		refusal.Call.F, prose.Seconds(refusal.Return.At), later.Call.F, prose.Seconds(later.Call.At)),
+		ops: []history.Op{refusal, later}}
 }
 
 // overdue looks for a read that found the key too long after its lease should have expired. The timer starts once the

@@ -2,8 +2,6 @@ package coordination
 
 import (
 	"slices"
-	"sort"
-	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -43,9 +41,20 @@ func (f *leaseViolation) attribute(l *grantedLease, excuses *excuse.Ledger) (att
 	return true
 }
 
+// dropStaleRefusals removes the keep-alives that a leader may have refused because it had not applied their lease's
+// grant. A leader that had applied it can be wrong only by finding a lease that has ended.
+func dropStaleRefusals(all []*grantedLease, excuses *excuse.Ledger) {
+	for _, l := range all {
+		l.refusals = slices.DeleteFunc(l.refusals, func(op history.Op) bool {
+			from, to := op.Call.At, op.Return.At
+			return op.Call.F == "keepalive" && excuses.Horizon(true, from, to) <= l.there &&
+				excuses.Excuses(l.grant.Call.Index, op.Call.Node, from, to, excuse.Handover, excuse.NewLeader)
+		})
+	}
+}
+
 // dropFastRenewals removes the keep-alives that a leader may have answered before it applied their lease's revocation.
-func dropFastRenewals(h *history.History, all []*grantedLease, excuses *excuse.Ledger) {
-	var current map[string][]history.Call
+func dropFastRenewals(all []*grantedLease, excuses *excuse.Ledger) {
 	for _, l := range all {
 		revoked := history.Never // by then, the revocation was committed
 		for _, op := range l.revokes {
@@ -61,39 +70,15 @@ func dropFastRenewals(h *history.History, all []*grantedLease, excuses *excuse.L
 			if e.Call.F != "keepalive" || sent <= revoked || !excuses.Covers(excuse.FastKeepAlive, node, sent, e.Return.At) {
 				return false
 			}
-			if current == nil {
-				current = upToDateAnswers(h)
-			}
 			showed := func(op history.Op) bool {
 				return op.Call.Node == node && op.Return.Kind == history.OK && op.Return.At < sent
 			}
 			if slices.ContainsFunc(l.revokes, showed) || slices.ContainsFunc(l.gone, showed) ||
-				answeredWithin(current[node], revoked, sent) {
+				excuses.Applied(node, sent) > revoked {
 				return false
 			}
 			excuses.Count(excuse.FastKeepAlive, l.grant.Call.Index)
 			return true
 		})
 	}
-}
-
-// upToDateAnswers returns, by node, the successful calls for which it had to apply all that was committed before them.
-func upToDateAnswers(h *history.History) map[string][]history.Call {
-	byNode := map[string][]history.Call{}
-	for c := range h.Calls() {
-		if c.Kind() == history.OK && c.F() != "keepalive" {
-			byNode[c.Node()] = append(byNode[c.Node()], c)
-		}
-	}
-	return byNode
-}
-
-// answeredWithin reports whether one of the calls, which are sorted by their start, lies between two times.
-func answeredWithin(calls []history.Call, from, to time.Duration) bool {
-	for _, c := range calls[sort.Search(len(calls), func(i int) bool { return calls[i].Begin() > from }):] {
-		if c.Begin() >= to || c.End() < to {
-			return c.End() < to
-		}
-	}
-	return false
 }

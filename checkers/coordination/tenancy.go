@@ -143,10 +143,7 @@ func (k *tenancies) contradicted(l *grantedLease) *leaseViolation {
 				"outlived its lease, which was revoked at %s: the %s of %s found the lease",
 				prose.Seconds(op.Return.At), shown.Call.F, prose.Seconds(shown.Call.At)), ops: []history.Op{op, shown}}
 		case shown.Call.At > op.Return.At:
-			return &leaseViolation{variant: "wrongly-gone", why: fmt.Sprintf(
-				"was reported gone while it existed: the %s at %s was refused, and the %s of "+
-					"%s found the lease", op.Call.F, prose.Seconds(op.Return.At), shown.Call.F, prose.Seconds(shown.Call.At)),
-				ops: []history.Op{op, shown}}
+			return wronglyGone(op, shown)
 		}
 		return &leaseViolation{variant: "early-expiry", why: fmt.Sprintf(
 			"was reported gone before its lease had expired: the %s of %s made it last until %s, and the %s "+

@@ -1,6 +1,7 @@
 package coordination
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -38,6 +39,29 @@ func TestRefusalsDuringAHandover(t *testing.T) {
 		checktest.AddNote(t, h, 6, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
 		require.Equal(t, invalid, lease{}.Check(t.Context(), h).Verdict == checking.Invalid, f)
 	}
+}
+
+// No leader can lack a lease that it has shown to have applied.
+func TestRefusalsOfLeadersThatHaveTheLease(t *testing.T) {
+	for readers, invalid := range map[[2]string]bool{{"n1", "n2"}: true, {"n1", "n3"}: false, {"n3", "n2"}: false} {
+		h := checktest.HistoryOf(t,
+			checktest.Call{F: "grant", Key: "k", Input: "1", Output: `{"lease":1,"ttl_ms":9000}`, Start: 1, End: 2, Kind: checktest.OK},
+			checktest.AtNode(readers[0], checktest.Read("k", "1", 10, 11)),
+			checktest.AtNode(readers[1], checktest.Read("k", "1", 12, 13)))
+		checktest.AddNote(t, h, 20, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
+		checktest.AddNote(t, h, 30, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
+		e := history.Event{At: checktest.Millis(40), Process: 9, Kind: history.Invoke, F: "keepalive", Key: "k", Value: []byte("1")}
+		require.NoError(t, h.Append(e))
+		e.Kind, e.Err, e.Value = history.Fail, history.Gone, nil
+		require.NoError(t, h.Append(e))
+		require.Equal(t, invalid, lease{}.Check(t.Context(), h).Verdict == checking.Invalid, readers)
+	}
+}
+
+// A refusal within the TTL looks like an early expiry, which may be tolerated. A later read shows that it is not one.
+func TestAContradictedRefusalIsReportedAsSuch(t *testing.T) {
+	r := checkLeases(t, []leaseCall{grantOf(1, 10, 12, 100), keepOf(1, 20, 22, 0).as(history.Fail), readOf(1, 30, 32)})
+	require.True(t, slices.ContainsFunc(r.Findings, func(f checking.Finding) bool { return f.Variant == "wrongly-gone" }))
 }
 
 // A new leader that replays its log does not know all leases yet. It has caught up once it acknowledges a grant.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/internal/checktest"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
@@ -164,6 +165,48 @@ func handover(from, to time.Duration) conditions {
 		},
 		Statuses: []history.Said[history.Status]{{Node: "n1", At: to - margin, What: history.Status{Term: 2}}},
 	})
+}
+
+// In a handover, an answer from memory must be right for some state since the last one that the leaders have shown.
+func TestAnswersInAHandoverAreStaleReads(t *testing.T) {
+	const s = time.Second
+	lease := &mvcc.Lease{ID: 1, TTL: 5}
+	granted := []Call{accepted(mvcc.Op{Grant: lease}, 1, s)}
+	revoked := append(slices.Clone(granted), accepted(mvcc.Op{Revoke: lease}, 1, 2*s))
+	left := accepted(mvcc.Op{TimeToLive: lease}, 0, 4*s)
+	left.Result.Granted = 5
+	listing := left
+	listing.Op = mvcc.Op{TimeToLive: &mvcc.Lease{ID: 1, Keys: true}}
+	attach := accepted(mvcc.Op{Put: &mvcc.Put{Key: "a", Value: "1", Lease: 1}}, 2, 2*s)
+	attached := append(slices.Clone(granted), attach, read("b", "", 0, 2, 5*s))
+
+	for name, tt := range map[string]struct {
+		before []Call
+		answer Call
+	}{
+		"a keep-alive misses a lease": {granted, refusal(mvcc.Op{KeepAlive: lease}, history.Gone, 4*s)},
+		"a TTL misses a lease":        {granted, refusal(mvcc.Op{TimeToLive: lease}, history.Gone, 4*s)},
+		"a TTL misses a key":          {attached, listing},
+		"a keep-alive revives one":    {revoked, accepted(mvcc.Op{KeepAlive: lease}, 0, 4*s)},
+		"a TTL revives one":           {revoked, left},
+	} {
+		for shown, legal := range map[time.Duration]bool{s / 2: true, 3 * s: false} {
+			// The excuses see only the answers by which both leaders show their state.
+			h := &history.History{}
+			checktest.AddNote(t, h, 0, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
+			for _, kind := range []history.Kind{history.Invoke, history.OK} {
+				for process, node := range []string{"n1", "n2"} {
+					require.NoError(t, h.Append(history.Event{At: shown, Process: process, Kind: kind, F: "put", Node: node}))
+				}
+			}
+			checktest.AddNote(t, h, 3900, history.Observer, history.FClaim, "n2", history.Claim{Term: 2, Source: "log"})
+			run := conditionsOf(h.Notes())
+			run.excuses = excuse.For(h)
+
+			r := replay(t.Context(), append(slices.Clone(tt.before), tt.answer), run)
+			require.Equal(t, legal, r.Found == nil, "%s, shown at %v", name, shown)
+		}
+	}
 }
 
 // With FastLeaseKeepAlive, the leader n1 may renew a lease until it shows that it has applied the revocation.

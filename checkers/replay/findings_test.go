@@ -55,11 +55,13 @@ func TestVariants(t *testing.T) {
 		call.Result.TTL = seconds
 		return call
 	}
+	brief := &mvcc.Lease{ID: 1, TTL: 2}
 	legal := []Call{
-		accepted(mvcc.Op{Grant: lease(1)}, 1, 0), accepted(mvcc.Op{Grant: lease(2)}, 1, 0),
+		answering(accepted(mvcc.Op{Grant: brief}, 1, 0), mvcc.Result{TTL: 2}), accepted(mvcc.Op{Grant: lease(2)}, 1, 0),
+		answering(accepted(mvcc.Op{KeepAlive: brief}, 0, s), mvcc.Result{TTL: 2}), // only the old leader learns of it
 		accepted(set("a", "3", 2), 2, s/10), put("b", "2", 3, 2*s/10), put("c", "1", 4, 3*s/10), read("b", "2", 3, 4, 4*s+s/2),
 	}
-	run := handover(-9*s/2, 2*s) // the new leader's timers run out at 0.5 s
+	run := handover(-s, 2*s) // the new leader's timer runs out at 2 s
 	tolerated := map[string]Call{
 		earlyInHandover:         refusal(mvcc.Op{Revoke: lease(1)}, history.NoLease, 2*s),
 		limitBeforeSort:         sorted(true, b, s),
@@ -130,7 +132,7 @@ func TestVariants(t *testing.T) {
 		{"compacted by no client", []Call{refusal(then(readAt(2)), history.Compacted, 4*s)}, "refused-compacted"},
 		{"a refused put", []Call{refusal(set("d", "9", 9), history.NoLease, 5*s), read("d", "9", 5, 5, 6*s)}, refusedWriteApplied},
 		{"a refused transaction", []Call{refusal(then(readAt(99), set("d", "9", 0)), history.FutureRevision, 5*s), read("d", "9", 5, 5, 6*s)}, refusedTxnApplied},
-		{"a lease that ends early later", []Call{accepted(mvcc.Op{Grant: lease(1)}, 4, 3*s), refusal(mvcc.Op{Revoke: lease(1)}, history.NoLease, 4*s)}, earlyExpiry},
+		{"a lease that ends early later", []Call{accepted(mvcc.Op{Grant: lease(1)}, 4, 11*s), refusal(mvcc.Op{Revoke: lease(1)}, history.NoLease, 12*s)}, earlyExpiry},
 		{"a lease that was never granted", []Call{accepted(mvcc.Op{KeepAlive: lease(9)}, 0, 4*s)}, wrongLeaseState},
 		{"the time to live", []Call{timeToLive(5, "a")}, ""},
 		{"another TTL", []Call{timeToLive(6, "a")}, wrongTTL},

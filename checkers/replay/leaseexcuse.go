@@ -5,7 +5,20 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
+	"github.com/sunder-dev/sunder/harness/history"
 )
+
+// asStaleRead reports whether a leader that is behind may have answered a call from its memory. If so, it returns the
+// call as if it had begun at the oldest state that such a leader can have had.
+func (s *past) asStaleRead(c call) (_ call, stale bool) {
+	fromMemory := c.Op.KeepAlive != nil || c.Op.TimeToLive != nil
+	answered := c.Kind == history.OK || c.refused(history.NoLease, history.Gone)
+	if !fromMemory || !answered || !s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover) {
+		return c, false
+	}
+	c.Begin = s.excuses.Horizon(c.Op.KeepAlive != nil, c.Begin, c.End)
+	return c, true
+}
 
 // explain returns the rule of the known bug that can have ended a lease between two times, although a call had promised
 // more, or nil.

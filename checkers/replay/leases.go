@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
@@ -175,12 +174,14 @@ func (s *past) logCall(all leaseLogs, c *call, ended map[int64]int64) {
 	} else {
 		step.window = s.during(*c)
 	}
-	stale := (c.Op.KeepAlive != nil || c.Op.TimeToLive != nil) &&
-		(c.Kind == history.OK || c.refused(history.NoLease, history.Gone)) &&
-		s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover)
+	own := step.window
+	read, stale := s.asStaleRead(*c)
+	if stale {
+		step.window = s.during(read)
+	}
 	switch ok := c.Kind == history.OK; {
 	case c.refused(history.NoLease, history.Gone):
-		if ids := leasesNeeded(c.attempted()); len(ids) == 1 && !stale {
+		if ids := leasesNeeded(c.attempted()); len(ids) == 1 {
 			step.kind = stepMissing
 			all.add(ids[0], step)
 		}
@@ -204,12 +205,14 @@ func (s *past) logCall(all leaseLogs, c *call, ended map[int64]int64) {
 		l := all.of(c.Op.Revoke.ID)
 		l.revokes = append(l.revokes, step)
 	case c.Op.KeepAlive != nil && ok:
-		step.kind, step.expiry = stepRenewed, s.expiry(*c, c.Result.TTL)
+		id := c.Op.KeepAlive.ID
+		renewal := leaseStep{window: own, kind: stepRenewed, call: c, expiry: s.expiry(*c, c.Result.TTL)}
 		if stale { // the answer may be about an earlier lease with this ID and a longer TTL
-			step.kind, step.expiry = stepStaleRenew, s.expiry(*c, min(c.Result.TTL, s.minTTL[c.Op.KeepAlive.ID]))
+			all.add(id, step)
+			renewal.kind, renewal.expiry = stepStaleRenew, s.expiry(*c, min(c.Result.TTL, s.minTTL[id]))
 		}
-		all.add(c.Op.KeepAlive.ID, step)
-	case c.Op.TimeToLive != nil && ok && !stale:
+		all.add(id, renewal)
+	case c.Op.TimeToLive != nil && ok:
 		all.add(c.Op.TimeToLive.ID, step)
 	case c.ordered():
 		eachExecuted(*c.Op, *c.Result, func(op mvcc.Op, _ mvcc.Result) {

@@ -40,10 +40,11 @@ func (s *past) checkTimesToLive() (found findings) {
 			found = found.counting(&Finding{Variant: remainingTooLong, Passed: true, Calls: proof(c), Why: fmt.Sprintf(
 				"%s and reported %d s left of a granted TTL of %d s", answered(c), c.Result.TTL, c.Result.Granted)})
 		}
-		if !asked.Keys || s.excuses.Excuses(c.Index, c.Node, c.Begin, c.End, excuse.Handover) {
+		if !asked.Keys {
 			continue
 		}
-		if why := wrongKeys(asked.ID, c.Result.Keys, s.statesDuring(c)); why != "" {
+		read, _ := s.asStaleRead(c)
+		if why := wrongKeys(asked.ID, c.Result.Keys, s.statesDuring(read)); why != "" {
 			found = found.counting(&Finding{Variant: wrongLeaseKeys, Passed: true, Calls: proof(c), Why: answered(c) + why})
 		}
 	}

@@ -70,6 +70,7 @@ type Ledger struct {
 	windows map[*Rule]map[string][]Window // by node; sorted and disjoint
 	reigns  []reign                       // see [Ledger.leaders]
 	crashes []crash.Crash                 // see [Ledger.CauseOf]
+	current map[string][]history.Call     // see [Ledger.Applied]
 	excused map[int]*Rule                 // by item
 }
 

@@ -263,6 +263,12 @@ func expiry(ttl, gone time.Duration, renewals ...time.Duration) Expiry {
 	return e
 }
 
+// ofGrant makes a grant the promise that an expiry has broken.
+func ofGrant(e Expiry) Expiry {
+	e.Renewed = 0
+	return e
+}
+
 // slowRenewal is the end of a lease that is due at 2 s, and whose keep-alive is in flight from 0.5 s to 2.1 s.
 func slowRenewal(gone time.Duration) Expiry {
 	e := expiry(2*s, gone, 0)

@@ -35,7 +35,17 @@ func (r reign) reelectedIn(other reign) bool {
 
 // handover is the time from the successor's election until the leader has learned of it or has ended.
 func (r reign) handover() Window {
-	return Window{From: r.replaced - margin, To: after(max(r.replaced, r.deposed), margin)}
+	return Window{From: r.replaced - margin, To: after(r.steppedDown(), margin)}
+}
+
+// steppedDown returns a time by which the leader no longer believed that it led. It needs no margin, because statuses
+// and claims are recorded after the fact. etcd demotes its lessor before it applies an entry of the new term, which its
+// status reports, and hashicorp/raft becomes a follower before it stores the term.
+func (r reign) steppedDown() time.Duration { return max(r.replaced, r.deposed) }
+
+// mayLead reports whether the leader may have believed that it led at some time in a period.
+func (r reign) mayLead(from, to time.Duration) bool {
+	return r.won-margin <= to && from <= r.handover().To
 }
 
 // leaders returns the reigns that the claims and statuses of a run show, in order.
@@ -83,7 +93,7 @@ func (l *Ledger) leadersDuring(from, to time.Duration) (nodes []string) {
 		return nil
 	}
 	for _, r := range l.leaders() {
-		if r.won-margin <= to && from <= r.handover().To {
+		if r.mayLead(from, to) {
 			nodes = append(nodes, r.node)
 		}
 	}
@@ -232,7 +242,7 @@ func fastRenewals(l *Ledger) (all []Window) {
 	}
 	first := history.Never
 	for _, r := range l.leaders() {
-		all = append(all, Window{Node: r.node, From: r.won, To: max(r.replaced, r.deposed)})
+		all = append(all, Window{Node: r.node, From: r.won, To: r.steppedDown()})
 		first = min(first, r.won)
 	}
 	for _, s := range l.notes.Statuses { // a cluster that sunder attached to has no claims

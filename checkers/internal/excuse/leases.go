@@ -61,7 +61,8 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 		case l.due(r, e) > min(handover.To, e.Gone):
 		case sessions && l.retried(r, e):
 			return RetriedExpiry
-		case !sessions && (l.revocations(r).overlaps(e.Alive, e.Gone) || l.revokedFromQueue(r, e)) &&
+		case sessions || l.due(r, e) > r.steppedDown(): // Consul stops its timers later, in a goroutine of its own
+		case (l.revocations(r).overlaps(e.Alive, e.Gone) || l.revokedFromQueue(r, e)) &&
 			!l.isolated(r.node, l.due(r, e), e.Gone):
 			if l.onlyDiskHung(r) {
 				return StalledRevoke
@@ -164,6 +165,9 @@ func (l *Ledger) resumed(r reign) time.Duration {
 
 // renewedByDeposed reports whether a deposed leader may have made the promise, and its successor's timer has run out.
 func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
+	if e.Renewed == 0 { // a grant goes through the log, so every later leader knows of it
+		return false
+	}
 	w := l.handoverAt(r, e.Promise.Node)
 	started := w.From
 	for _, renewal := range e.Renewals {
@@ -171,8 +175,13 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 			started = max(started, renewal.Sent)
 		}
 	}
+	timer := e.TTL
+	if l.notes.Test.Has(history.SessionTimers) {
+		timer *= sessionTimer
+	}
 	w.From = l.resumed(r)
-	return w.From <= w.To && w.overlaps(e.Promise.Sent, e.Promise.Answered) && e.Gone >= started+e.TTL
+	w.To = min(w.To, r.steppedDown())
+	return w.From <= w.To && w.overlaps(e.Promise.Sent, e.Promise.Answered) && e.Gone >= started+timer
 }
 
 // revocations returns the period in which the requests of a deposed leader can end leases.
@@ -210,8 +219,7 @@ func (l *Ledger) isolated(node string, from, to time.Duration) bool {
 // drained returns a time by which the proposals that a node made up to some time were applied or lost. They go the way
 // of clients' writes, so that is soon after the node has acknowledged a later one.
 func (l *Ledger) drained(node string, proposed time.Duration) time.Duration {
-	writes := func(c history.Call) bool { return c.F() == "grant" || c.F() == "revoke" }
-	return after(l.UntilSuccess([]Window{{Node: node, To: proposed}}, writes)[0].To, margin)
+	return after(l.UntilSuccess([]Window{{Node: node, To: proposed}}, changesLease)[0].To, margin)
 }
 
 // due returns the earliest time at which a leader's own timer for a lease can have run out.

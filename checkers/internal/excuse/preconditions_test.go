@@ -41,7 +41,7 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin, 8*s, 20*s)), run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin+1, 8*s, 20*s))),
 			explains(run(deposed, exited(10*s+1)).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, exited(10*s)).Explain(expiry(2*s, 12*s, 8*s, 11*s))),
 			explains(run(deposed, faultAt(9*s, 13*s, history.Impact{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
-			explains(run(deposed).Explain(expiry(learned-8*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(learned-8*s+1, 16*s, 8*s, 15*s))),
+			explains(run(deposed).Explain(expiry(6*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(6*s+1, 16*s, 8*s, 15*s))),
 			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
 			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
 		},
@@ -59,7 +59,11 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
 		},
 		DeposedRenewal: {
-			explains(run(deposed).Explain(expiry(60*s, 70*s, learned)), run(deposed).Explain(expiry(60*s, 70*s, learned+1))),
+			explains(run(deposed).Explain(expiry(60*s, 70*s, 14*s)), run(deposed).Explain(expiry(60*s, 70*s, 14*s+1))),
+			explains(run(deposed).Explain(expiry(60*s, 70*s, 13*s)), run(deposed).Explain(ofGrant(expiry(60*s, 70*s, 13*s)))),
+			explains(
+				run(deposed, consul).Explain(expiry(3*s, 16*s-margin, 13*s)),
+				run(deposed, consul).Explain(expiry(3*s, 16*s-margin-1, 13*s))),
 			explains(run(deposed).Explain(expiry(60*s, 70*s-margin, 13*s)), run(deposed).Explain(expiry(60*s, 70*s-margin-1, 13*s))),
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
 		},

@@ -104,8 +104,9 @@ var (
 		Name: "handover", windows: handovers,
 		Checkers: []string{"lease", "kv"},
 		Event:    "an election",
-		Anomaly:  "a keep-alive or TTL response is wrong about a lease",
-		Node:     "any",
+		Anomaly: "a keep-alive or TTL response is stale: it was right at some time since the old or the new leader " +
+			"last showed that it was up to date",
+		Node: "any",
 		Period: "until the new leader reports its term, and the called node or the old leader has learned of it " +
 			"or the old leader has ended, with 0.5 s on both sides",
 		Why: "A node that believes it leads answers from memory, without a quorum.",
@@ -114,7 +115,7 @@ var (
 		Name: "new-leader", windows: newLeaders,
 		Checkers: []string{"lease"},
 		Event:    "an election",
-		Anomaly:  "a keep-alive is refused for a lease that exists",
+		Anomaly:  "a keep-alive is refused for a lease that the leader has not shown to have applied",
 		Node:     "any",
 		Period:   "until a later grant is acknowledged",
 		Why:      "The leader may still be applying its log.",

@@ -2,6 +2,7 @@ package planting
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
@@ -15,16 +16,20 @@ import (
 
 // planters has the kinds of violations, by checker.
 var planters = map[string]map[string]planter{
-	"linear":        {"phantom": phantomRead, "stale read": staleRead, "lost write": lostWrite},
-	"sequential":    {"phantom": phantomRead, "stale read": staleInSession},
-	"eventual":      {"phantom": phantomRead, "lost write": lostWrite},
-	"session":       {"stale read": olderRevision},
-	"set":           {"phantom": phantomElement, "lost write": lostElement},
-	"cycles":        {"phantom": phantomInTransaction, "lost write": lostAppend},
-	"kv":            {"phantom": phantomInRange, "lost write": lostKey, "stale read": staleRange, "early expiry": missingLease},
+	"linear":     {"phantom": phantomRead, "stale read": staleRead, "lost write": lostWrite},
+	"sequential": {"phantom": phantomRead, "stale read": staleInSession},
+	"eventual":   {"phantom": phantomRead, "lost write": lostWrite},
+	"session":    {"stale read": olderRevision},
+	"set":        {"phantom": phantomElement, "lost write": lostElement},
+	"cycles":     {"phantom": phantomInTransaction, "lost write": lostAppend},
+	"kv": {
+		"phantom": phantomInRange, "lost write": lostKey, "stale read": staleRange,
+		"stale comparison": staleNoOp("txn"), "stale deletion": staleNoOp("delete"),
+		"early expiry": missingLease("revoke"), "wrong refusal": missingLease("keepalive"),
+	},
 	"watch":         {"phantom": phantomEvent, "dropped event": droppedEvent},
 	"tree":          {"phantom": phantomEntry, "stale read": staleEntry},
-	"lease":         {"phantom": phantomRead, "early expiry": earlyExpiry},
+	"lease":         {"phantom": phantomRead, "early expiry": earlyExpiry, "wrong refusal": wrongRefusal},
 	"wakeup":        {"phantom": phantomWakeup, "dropped event": droppedWakeup},
 	"fencing":       {"second holder": secondHolder},
 	"mutex":         {"second holder": secondHolder},
@@ -266,24 +271,80 @@ func staleRange(r *rand.Rand, s *site) *violation {
 	})
 }
 
-// missingLease refuses the first revocation of a lease since its grant, within the TTL of that.
-func missingLease(r *rand.Rand, s *site) *violation {
-	revoke, ok := s.choose(r, "revoke")
-	if !ok {
+// staleNoOp returns a planter that repeats a failed comparison, or the deletion of a missing key, after a later put. It
+// gets its former answer.
+func staleNoOp(f string) planter {
+	return func(r *rand.Rand, s *site) *violation {
+		put, ok := s.choose(r, "put")
+		if !ok {
+			return nil
+		}
+		var older history.Op
+		for _, op := range s.ops {
+			if !done(op, f) || op.Return.At >= put.Call.At || put.Call.At-op.Return.At > time.Second {
+				continue
+			}
+			request, answer := decode[mvcc.Op](op.Call.Value), decode[mvcc.Result](op.Return.Value)
+			writes := func(op mvcc.Op) bool { return !op.ReadOnly() }
+			failed := f == "txn" && writes(request) && !answer.Succeeded && !slices.ContainsFunc(request.Txn.Else, writes)
+			if failed || f == "delete" && answer.Count == 0 {
+				older = op
+			}
+		}
+		if older.Call.F == "" {
+			return nil
+		}
+		older = s.twin(older)
+		older.Call.At, older.Return.At = put.Return.At+1, put.Return.At+2
+		return &violation{added: []history.Event{older.Call, older.Return}}
+	}
+}
+
+// missingLease returns a planter that refuses a revocation or a keep-alive of a lease, within the TTL of its grant and
+// before any other revocation.
+func missingLease(f string) planter {
+	leaseOf := func(op history.Op) int64 {
+		request := decode[mvcc.Op](op.Call.Value)
+		return cmp.Or(request.Grant, request.Revoke, request.KeepAlive).ID
+	}
+	return func(r *rand.Rand, s *site) *violation {
+		call, ok := s.choose(r, f)
+		if !ok {
+			return nil
+		}
+		id := leaseOf(call)
+		grant, ok := s.before(call, func(op history.Op) bool { return op.Call.F == "grant" && leaseOf(op) == id })
+		if !ok {
+			return nil
+		}
+		ttl := s.notes.Test.Real(time.Duration(min(decode[mvcc.Result](grant.Return.Value).TTL, 3600)) * time.Second)
+		mayRevoke := func(op history.Op) bool {
+			return op.Call.F == "revoke" && op.Call.Index != call.Call.Index && op.Call.At < call.Return.At &&
+				(op.Return.Kind == history.Info || op.Return.At > grant.Call.At) && leaseOf(op) == id
+		}
+		if call.Return.At >= grant.Call.At+ttl || slices.ContainsFunc(s.ops, mayRevoke) {
+			return nil
+		}
+		v := replacing(refused(call, history.NoLease))
+		if f == "keepalive" {
+			v.exempt, v.node, v.from, v.to = []*excuse.Rule{excuse.Handover}, call.Call.Node, call.Call.At, call.Return.At
+		}
+		return v
+	}
+}
+
+// wrongRefusal refuses a keep-alive of a lease that was granted before it, and that a later read finds.
+func wrongRefusal(r *rand.Rand, s *site) *violation {
+	renewal, ok := s.choose(r, "keepalive")
+	ofLease := func(e history.Event) bool { return bytes.Equal(e.Value, renewal.Call.Value) }
+	_, granted := s.before(renewal, func(op history.Op) bool { return op.Call.F == "grant" && ofLease(op.Call) })
+	findsLater := func(op history.Op) bool {
+		return done(op, "read") && op.Call.At > renewal.Return.At && ofLease(op.Return)
+	}
+	if !ok || !granted || !slices.ContainsFunc(s.ops, findsLater) {
 		return nil
 	}
-	id := decode[mvcc.Op](revoke.Call.Value).Revoke.ID
-	grant, ok := s.before(revoke, func(op history.Op) bool {
-		return op.Call.F == "grant" && decode[mvcc.Op](op.Call.Value).Grant.ID == id
-	})
-	if !ok || revoke.Return.At >= grant.Call.At+s.notes.Test.Real(time.Duration(min(decode[mvcc.Result](grant.Return.Value).TTL, 3600))*time.Second) ||
-		slices.ContainsFunc(s.ops, func(op history.Op) bool {
-			return op.Call.F == "revoke" && op.Call.Index != revoke.Call.Index && op.Call.At < revoke.Return.At &&
-				(op.Return.Kind == history.Info || op.Return.At > grant.Call.At) && decode[mvcc.Op](op.Call.Value).Revoke.ID == id
-		}) {
-		return nil
-	}
-	return replacing(refused(revoke, history.NoLease))
+	return replacing(refused(renewal, history.Gone))
 }
 
 func refused(op history.Op, reason string) history.Event {

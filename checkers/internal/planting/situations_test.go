@@ -31,7 +31,7 @@ type situation struct {
 var situations = []situation{
 	{
 		"elections", afterElections, "kv lease log monotonic stored tree wakeup watch wire",
-		map[string]int{"lease": 55, "stored": 75, "wakeup": 58},
+		map[string]int{"kv": 85, "lease": 66, "stored": 75, "wakeup": 58},
 	},
 	{
 		"errors", afterErrors, "kv lease log stored tree wakeup watch wire",
