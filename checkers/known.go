@@ -22,7 +22,12 @@ func KnownBugs(h *history.History, results []checking.Result) (sentences []strin
 	for _, r := range results {
 		for _, f := range r.Findings {
 			for _, b := range matching(f, t.KnownBugs) {
-				add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn))
+				if b.Identifiable() {
+					add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn))
+					continue
+				}
+				add("this has the same symptom as %s, but may have another cause", b,
+					prose.IfSet(": upgrade to %s or later to rule that bug out", b.FixedIn))
 			}
 		}
 		for _, f := range r.Tolerated {

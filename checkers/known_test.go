@@ -31,6 +31,8 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	tolerated := history.KnownBug{Ref: "db#1", About: "it panics", Signatures: []string{old}, Tolerated: true}
 	fixed, accepted, avoided := tolerated, tolerated, tolerated
 	fixed.Tolerated, fixed.FixedIn = false, "v1.2.3"
+	narrow := fixed
+	narrow.Narrow = true
 	accepted.Ref = ""
 	avoided.Tolerated, avoided.Avoided = false, "request"
 	for _, tt := range []struct {
@@ -46,6 +48,9 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 		{"asked to fail", tolerated, checking.Options{FailOnKnownBugs: true}, []string{oldLine, newLine}, []string{old, other}, nil,
 			"this matches db#1"},
 		{"fixed", fixed, checking.Options{}, []string{oldLine}, []string{old}, nil, "upgrade to v1.2.3 or later"},
+		{"a broad signature", fixed, checking.Options{}, []string{oldLine}, []string{old}, nil,
+			"this has the same symptom as db#1 (it panics), but may have another cause"},
+		{"a narrow one", narrow, checking.Options{}, []string{oldLine}, []string{old}, nil, "this matches db#1"},
 		{"avoided", avoided, checking.Options{}, []string{oldLine}, []string{old}, nil, "avoided db#1"},
 		{"accepted in the run", accepted, checking.Options{FailOnKnownBugs: true}, []string{oldLine}, nil, []string{old},
 			"tolerated an accepted finding (it panics)"},

@@ -49,7 +49,7 @@ func (r Run) KnownBugs() (lines []Line) {
 	return lines
 }
 
-// matchedBugs describes the known bugs that explain the run's violations. Only these belong in its headline.
+// matchedBugs describes the known bugs that match the run's violations. Only these belong in its headline.
 func (r Run) matchedBugs() []string {
 	var counted checking.Result
 	for _, result := range r.Results {

@@ -50,7 +50,7 @@ type KnownBug struct {
 	AtMostEpisodes Bound `json:"at_most_episodes,omitempty"`
 
 	// Narrow says that no other bug is likely to have these signatures. Only such a bug of a target is tolerated.
-	Narrow bool `json:"-"`
+	Narrow bool `json:"narrow,omitempty"`
 	// Trigger names what provokes the bug, if it wrecks the rest of a run: target.StalledGoroutines, or some requests; see
 	// workload.Avoider.
 	Trigger string `json:"-"`
@@ -76,6 +76,10 @@ type Precondition string
 
 // Causes reports whether the bug has a signature. The signature of an unknown data race stands for all races.
 func (b KnownBug) Causes(name string) bool { return signature.Listed(b.Signatures, name) }
+
+// Identifiable reports whether a finding that matches the bug is evidence of this cause: the bug has a precondition, or
+// narrow signatures. Otherwise only the symptom is the same. Earlier releases recorded Narrow only as Tolerated.
+func (b KnownBug) Identifiable() bool { return b.When != "" || b.Narrow || b.Tolerated && b.Ref != "" }
 
 // Name returns the ID, which defaults to Ref. A user's finding may have neither.
 func (b KnownBug) Name() string { return cmp.Or(b.ID, b.Ref) }

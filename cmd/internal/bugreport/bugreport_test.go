@@ -187,9 +187,12 @@ func TestInvolvedMembers(t *testing.T) {
 
 func TestNamesOfKnownBugs(t *testing.T) {
 	for want, bug := range map[string]history.KnownBug{
-		"That is an upstream reference.":       {Ref: "db#7"},
-		"known upstream. For the cause":        {Ref: "db/late"},
-		"upstream issue: `what remains of #7`": {ID: "db/late", Ref: "what remains of #7"},
+		"That is an upstream reference.":            {Ref: "db#7"},
+		"known upstream. For that bug":              {Ref: "db/late"},
+		"The symptom is the same as that of `db#7`": {Ref: "db#7"},
+		"recognizes the violation as `db#8`":        {Ref: "db#8", When: "second-snapshot"},
+		"recognizes the violation as `db#9`":        {Ref: "db#9", Narrow: true},
+		"upstream issue: `what remains of #7`":      {ID: "db/late", Ref: "what remains of #7"},
 	} {
 		b := newRun(t, history.Test{})
 		f := checking.NewFinding(checking.Anomaly{Name: checking.BrokenWatch}, "", checking.Evidence{Index: 1})
