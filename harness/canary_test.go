@@ -25,7 +25,7 @@ func TestCanariesReadWhileOthersWait(t *testing.T) {
 		for c := range h.Calls() {
 			if c.Node() == "n5" && c.Begin() > cut.InForce+200*time.Millisecond && c.Begin() < cut.Healing {
 				require.True(t, notes.ByCanary(c))
-				require.Equal(t, "read", c.F())
+				require.Contains(t, []string{"read", "cas"}, c.F())
 				late++
 			}
 		}
@@ -48,4 +48,24 @@ func TestCanariesDoNotCountAsProgress(t *testing.T) {
 			require.Equal(t, want, results["progress"].Verdict, results["progress"].Why)
 		})
 	}
+}
+
+// A node that leaves a read unanswered may be a deposed or a new leader, so it also gets comparisons that must fail.
+func TestCanariesCompareAtSilentNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		test := newTest(t, fake, "partition:isolate@n5")
+		test.Target, test.OpTimeout, test.Canaries = quickToElect{fake}, 5*time.Second, true
+		h, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		comparisons := 0
+		for c := range h.Calls() {
+			if h.Notes().ByCanary(c) && c.F() == "cas" {
+				comparisons++
+				require.Equal(t, "n5", c.Node())
+				require.Equal(t, history.Fail, c.Kind(), "it is never indeterminate")
+			}
+		}
+		require.Positive(t, comparisons)
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -242,6 +243,20 @@ const probeTTL = 5
 
 // CanaryRead implements [workload.CanaryReader].
 func (*storeMix) CanaryRead(*rand.Rand, workload.Turn) workload.Call { return readAll() }
+
+// NoOpWrite returns a call for a canary: the deletion of a key that no call puts, or an update whose comparison must
+// fail. The answer has a revision, which may be stale.
+func (w *storeMix) NoOpWrite(r *rand.Rand, t workload.Turn) workload.Call {
+	d := w.newGenerator(r, t)
+	op := mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: d.Key() + "-missing"}}}
+	if r.IntN(2) == 0 {
+		op = d.update()
+		op.Txn.If[0].Number = math.MaxInt64 // no key gets this revision
+	}
+	call := callOf(op)
+	call.ReadOnly = true
+	return call
+}
 
 // Final implements [workload.Finalizer].
 func (*storeMix) Final(int) []workload.Call { return []workload.Call{readAll()} }

@@ -296,3 +296,27 @@ func TestKVAsksForTheOldestRevisionAfterAnOutage(t *testing.T) {
 	require.False(t, asks(workload.Outcome{Kind: history.Fail, Err: target.Refusal{Reason: history.NoKey}}))
 	require.False(t, asks(workload.Outcome{Kind: history.OK}))
 }
+
+// A canary's write is marked as read-only, so that it fails if it times out. It must therefore never change anything.
+func TestNoOpWritesChangeNothing(t *testing.T) {
+	w, err := NewKV(3, 1)
+	require.NoError(t, err)
+	r, store := rand.New(rand.NewPCG(1, 1)), mvcc.Holding(1, nil)
+	kinds := map[string]bool{}
+	for seq := range 1000 {
+		turn := workload.Turn{Seq: seq, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
+		_, _ = store.Apply(w.(*storeMix).newGenerator(r, turn).Put()) // some are flawed
+
+		call := w.(*storeMix).NoOpWrite(r, turn)
+		var op mvcc.Op
+		require.NoError(t, json.Unmarshal(call.Value, &op))
+		require.True(t, call.ReadOnly)
+		require.False(t, op.ReadOnly(), "a server takes it for a write")
+		before := store.Revision
+		_, err := store.Apply(op)
+		require.NoError(t, err)
+		require.Equal(t, before, store.Revision)
+		kinds[call.F] = true
+	}
+	require.Equal(t, map[string]bool{txn: true, remove: true}, kinds)
+}

@@ -281,6 +281,17 @@ func (w *register) CanaryRead(r *rand.Rand, t workload.Turn) workload.Call {
 	return workload.Call{F: read, Key: w.hot.key(r.IntN(w.now(t.Elapsed).keys), t.Calls), ReadOnly: true}
 }
 
+// NoOpWrite returns a compare-and-set for a canary. It expects a value that no call writes, so its refusal shows what
+// the key holds. Without that operation, it returns a read.
+func (w *register) NoOpWrite(r *rand.Rand, t workload.Turn) workload.Call {
+	call := w.CanaryRead(r, t)
+	if w.mix.has(cas) {
+		call.F = cas
+		call.Value = mustJSON([2]int{uniqueValue(t), uniqueValue(t)})
+	}
+	return call
+}
+
 const (
 	maxWorkers = harness.MaxClients
 	null       = "null"
