@@ -51,8 +51,9 @@ const (
 	// LinkHold and LinkHoldConnection mean that a link can keep back all its packets, or those of one TCP connection.
 	LinkHold           Name = "link.hold"
 	LinkHoldConnection Name = "link.hold-connection"
-	LinkReset          Name = "link.reset" // one TCP connection of a link can be reset
-	ClientCut          Name = "client.cut" // clients can be cut off from nodes that still reach each other
+	LinkReset          Name = "link.reset"  // one TCP connection of a link can be reset
+	LinkRefuse         Name = "link.refuse" // a cut link can refuse TCP connections
+	ClientCut          Name = "client.cut"  // clients can be cut off from nodes that still reach each other
 )
 
 // Capabilities of targets.
@@ -84,12 +85,13 @@ const (
 	// Leader means that members report the leader, so that faults can select it.
 	Leader Name = "leader"
 	// These are requests of an operator; see target.Operator. LargeEntry is a write that changes nothing, and is too
-	// large to share a message with other log entries.
+	// large to share a message with other log entries. SmallEntry is such a write of a few bytes.
 	MoveLeader   Name = "leader.move"
 	Defragment   Name = "store.defragment"
 	SaveSnapshot Name = "store.snapshot"
 	Compact      Name = "store.compact"
 	LargeEntry   Name = "store.large-entry"
+	SmallEntry   Name = "store.small-entry"
 	// LargeState means that members store and delete ballast on request; see target.BallastStorer.
 	LargeState Name = "store.large-state"
 	// QuotaAlarm means that members raise and clear, on request, an alarm that makes the cluster refuse writes; see

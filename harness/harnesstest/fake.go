@@ -411,11 +411,12 @@ func (f *Fake) Can() []capability.Name {
 		capability.NodeKill, capability.NodeStop, capability.NodePause, capability.NodeUnplug,
 		capability.LinkCut, capability.LinkLoss, capability.LinkDelay, capability.LinkRate,
 		capability.LinkReorder, capability.LinkDuplicate, capability.LinkCorrupt, capability.ClientCut,
-		capability.LinkHold, capability.LinkHoldConnection, capability.LinkReset,
+		capability.LinkHold, capability.LinkHoldConnection, capability.LinkReset, capability.LinkRefuse,
 		capability.NodeWipe, capability.NodeRot, capability.NodeDisk, capability.NodeFileNames,
 		capability.NodeClock, capability.Clock, capability.TimeOfDay, capability.NodeFailpoint, capability.Failpoints,
 		capability.NodeRelaunch, capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact,
 		capability.QuotaAlarm, capability.ReplaceMember, capability.MixVersions, capability.LargeEntry,
+		capability.SmallEntry,
 		capability.LargeState,
 	}
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
@@ -16,6 +17,9 @@ type Link = history.Link
 type Impairment struct {
 	// Drop loses everything silently: nothing is refused, reset or closed.
 	Drop bool `json:"drop,omitempty"`
+	// Refuse, which needs Drop, ends that silence: the receiver answers each TCP segment with a reset, as a firewall
+	// may. Connections then break, and new ones are refused at once.
+	Refuse bool `json:"refuse,omitempty"`
 	// Loss is the share of packets that are lost at random, from 0 to 1.
 	Loss float64 `json:"loss,omitempty"`
 	// Delay is added to the latency of each packet. Jitter is the maximum of a further delay, chosen at random for each
@@ -61,6 +65,9 @@ func (i Impairment) Validate() error {
 	if i.Delay < 0 || i.Jitter < 0 || i.Rate < 0 {
 		return fmt.Errorf("delay, jitter and rate must not be negative, got %v, %v and %d", i.Delay, i.Jitter, i.Rate)
 	}
+	if i.Refuse && !i.Drop {
+		return errors.New("only a link that drops its packets can refuse connections")
+	}
 	if i.HoldConnection < 0 {
 		return fmt.Errorf("the rank of a held connection must not be negative, got %d", i.HoldConnection)
 	}
@@ -78,7 +85,7 @@ func (i Impairment) And(other Impairment) Impairment {
 		narrower = max(i.Rate, other.Rate)
 	}
 	return Impairment{
-		Drop: i.Drop || other.Drop, Loss: either(i.Loss, other.Loss),
+		Drop: i.Drop || other.Drop, Refuse: i.Refuse || other.Refuse, Loss: either(i.Loss, other.Loss),
 		Delay: i.Delay + other.Delay, Jitter: i.Jitter + other.Jitter, Rate: narrower,
 		Reorder: either(i.Reorder, other.Reorder), Duplicate: either(i.Duplicate, other.Duplicate),
 		Corrupt: either(i.Corrupt, other.Corrupt),
@@ -94,6 +101,7 @@ func (i Impairment) Needs() (needs []capability.Name) {
 		need   capability.Name
 	}{
 		{i.Drop, capability.LinkCut},
+		{i.Refuse, capability.LinkRefuse},
 		{i.Loss > 0, capability.LinkLoss},
 		{i.Delay > 0 || i.Jitter > 0, capability.LinkDelay},
 		{i.Rate > 0, capability.LinkRate},

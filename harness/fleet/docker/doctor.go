@@ -30,6 +30,7 @@ var costs = map[capability.Name]string{
 	capability.LinkHold:           "no nemesis hold",
 	capability.LinkHoldConnection: "no nemesis hold-connection",
 	capability.LinkReset:          "no nemesis reset",
+	capability.LinkRefuse:         "no nemesis refuse",
 	capability.LinkTap:            "Raft's rules are not checked on the wire, and no trigger can wait for a message",
 	capability.NodeDisk:           "no power failures or disk faults",
 }

@@ -105,6 +105,7 @@ var checks = []check{
 	{"clocks", clocks, []capability.Name{capability.NodeClock}},
 	{"unplug", unplug, []capability.Name{capability.NodeUnplug}},
 	{"cut", cut, []capability.Name{capability.LinkCut}},
+	{"refuse", refuse, []capability.Name{capability.LinkRefuse}},
 	{"clients", clients, []capability.Name{capability.ClientCut}},
 	{"loss", loss, []capability.Name{capability.LinkLoss}},
 	{"delay", delay, []capability.Name{capability.LinkDelay}},
@@ -434,6 +435,7 @@ func refusals(ctx context.Context, u *underTest) error {
 	for _, i := range []node.Impairment{
 		{Drop: true}, {Loss: 0.5}, {Delay: time.Second}, {Jitter: time.Second}, {Rate: 1000}, {Reorder: 0.5},
 		{Duplicate: 0.5}, {Corrupt: 0.5}, {Hold: true}, {HoldConnection: 1}, {ResetConnection: 1},
+		{Drop: true, Refuse: true},
 	} {
 		if len(capability.Missing(i.Needs(), u.fleet.Can())) == 0 {
 			continue

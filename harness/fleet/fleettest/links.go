@@ -48,8 +48,15 @@ func passed(t node.Traffic) uint64  { return t.Passed }
 func dropped(t node.Traffic) uint64 { return t.Dropped }
 
 // cut isolates one node. Its links must drop everything, the others must be unaffected, and the heal must restore them.
-func cut(ctx context.Context, u *underTest) error {
-	if !u.can(capability.LinkCut) {
+func cut(ctx context.Context, u *underTest) error { return u.cut(ctx, node.Impairment{Drop: true}) }
+
+// refuse does the same with links that refuse connections. Their resets must not count as passed.
+func refuse(ctx context.Context, u *underTest) error {
+	return u.cut(ctx, node.Impairment{Drop: true, Refuse: true})
+}
+
+func (u *underTest) cut(ctx context.Context, how node.Impairment) error {
+	if len(capability.Missing(how.Needs(), u.fleet.Can())) > 0 {
 		return nil
 	}
 	s, ok := u.fleet.(node.Shaper)
@@ -57,7 +64,7 @@ func cut(ctx context.Context, u *underTest) error {
 		return errors.New("the fleet declares link.cut, but does not implement Shaper")
 	}
 	others := node.Link{From: "n1", To: "n2"}.Both()
-	if err := shape(ctx, s, node.Impairment{Drop: true}, around()); err != nil {
+	if err := shape(ctx, s, how, around()); err != nil {
 		return err
 	}
 	before, err := s.Traffic(ctx, around())

@@ -14,7 +14,7 @@ type Capability struct {
 func Can() []capability.Name {
 	return []capability.Name{
 		capability.LinkCut, capability.LinkLoss, capability.LinkDelay, capability.LinkRate, capability.LinkReorder,
-		capability.LinkDuplicate,
+		capability.LinkDuplicate, capability.LinkRefuse,
 		capability.LinkCorrupt, capability.LinkHold, capability.LinkHoldConnection, capability.LinkReset,
 	}
 }

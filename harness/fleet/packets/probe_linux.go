@@ -17,6 +17,7 @@ func Probe() (probed []Capability) {
 		with node.Impairment
 	}{
 		{capability.LinkCut, node.Impairment{Drop: true}},
+		{capability.LinkRefuse, node.Impairment{Drop: true, Refuse: true}},
 		{capability.LinkLoss, node.Impairment{Loss: 0.5}},
 		{capability.LinkDelay, node.Impairment{Delay: time.Second}},
 		{capability.LinkRate, node.Impairment{Rate: 1000}},

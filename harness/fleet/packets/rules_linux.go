@@ -15,6 +15,7 @@ import (
 	"github.com/google/nftables/xt"
 	"golang.org/x/sys/unix"
 
+	"github.com/sunder-dev/sunder/harness/fleet/internal/refusal"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -159,6 +160,11 @@ func (f *Rules) set(links map[netip.Addr]node.Impairment) error {
 	})
 	for link, p := range f.peers {
 		i := links[p]
+		if i.Refuse {
+			for _, rule := range refusal.Rules(from(p), count(dropped, p)) {
+				f.rule(rule)
+			}
+		}
 		if i.Drop || i.Loss > 0 {
 			drop := from(p)
 			if !i.Drop {

@@ -140,8 +140,8 @@ func (a *agent) withFirewall(do func(*firewall) error) error {
 	})
 }
 
-// Cut drops the run's packets from exactly these peers.
-func (a *agent) Cut(from []netip.Addr, _ *nodeagent.None) error {
+// Cut drops the run's packets from exactly these peers, and refuses the connections of those that are true.
+func (a *agent) Cut(from map[netip.Addr]bool, _ *nodeagent.None) error {
 	return a.withFirewall(func(f *firewall) error { return f.set(from) })
 }
 

@@ -19,7 +19,7 @@ import (
 var capabilities = []capability.Name{
 	capability.NodeAddress, capability.NodeProgram, capability.NodeKill, capability.NodePause, capability.NodeWipe,
 	capability.NodeRelaunch, capability.NodeStop, capability.NodeRot, capability.NodeClock, capability.NodeFailpoint,
-	capability.LinkCut,
+	capability.LinkCut, capability.LinkRefuse,
 }
 
 // onRequest are those that a run gets only if it may need them: they need root, cost time, or open a port.

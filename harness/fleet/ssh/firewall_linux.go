@@ -12,6 +12,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/sunder-dev/sunder/harness/fleet/internal/refusal"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -19,12 +20,14 @@ import (
 // their network namespace, it matches only the run's ports, accepts nothing that other tables would drop, and lets the
 // kernel expire its cuts.
 type firewall struct {
-	role   role
-	conn   *nftables.Conn
-	table  *nftables.Table
-	cut    *nftables.Set
-	peers  []netip.Addr // those in the set
-	probes *net.UDPConn
+	role  role
+	conn  *nftables.Conn
+	table *nftables.Table
+	cut   *nftables.Set
+	// refusals has rules only while links refuse, so that plain cuts work in a kernel that cannot reject.
+	refusals *nftables.Chain
+	peers    map[netip.Addr]bool // those in the set, and whether they are refused
+	probes   *net.UDPConn
 }
 
 func tableOf(port uint16) *nftables.Table {
@@ -69,18 +72,13 @@ func newFirewall(r role) (f *firewall, err error) {
 		return nil, err
 	}
 	links := c.AddChain(&nftables.Chain{Table: f.table, Name: "links"})
+	f.refusals = c.AddChain(&nftables.Chain{Table: f.table, Name: "refusals"})
+	f.rule(links, []expr.Any{&expr.Verdict{Kind: expr.VerdictJump, Chain: f.refusals.Name}})
 	for _, p := range r.Peers {
-		from := []expr.Any{
-			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: sourceAddress, Len: 4},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: p.AsSlice()},
-		}
-		count := func(what string) expr.Any {
-			c.AddObj(&nftables.CounterObj{Table: f.table, Name: what + p.String()})
-			return &expr.Objref{Type: unix.NFT_OBJECT_COUNTER, Name: what + p.String()}
-		}
-		isCut := &expr.Lookup{SourceRegister: 1, SetName: f.cut.Name, SetID: f.cut.ID}
-		f.rule(links, slices.Concat(from, []expr.Any{isCut, count(dropped), &expr.Verdict{Kind: expr.VerdictDrop}}))
-		f.rule(links, append(from, count(passed)))
+		c.AddObj(&nftables.CounterObj{Table: f.table, Name: dropped + p.String()})
+		c.AddObj(&nftables.CounterObj{Table: f.table, Name: passed + p.String()})
+		f.rule(links, append(f.cutFrom(p), count(dropped, p), &expr.Verdict{Kind: expr.VerdictDrop}))
+		f.rule(links, append(from(p), count(passed, p)))
 	}
 	input := c.AddChain(&nftables.Chain{
 		Table: f.table, Name: "input", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookInput,
@@ -108,11 +106,34 @@ func (f *firewall) rule(chain *nftables.Chain, exprs []expr.Any) {
 	f.conn.AddRule(&nftables.Rule{Table: f.table, Chain: chain, Exprs: exprs})
 }
 
-// set cuts the links from exactly these peers, for the next cutTimeout.
-func (f *firewall) set(peers []netip.Addr) error {
+// from matches the packets of a peer.
+func from(p netip.Addr) []expr.Any {
+	return []expr.Any{
+		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: sourceAddress, Len: 4},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: p.AsSlice()},
+	}
+}
+
+// cutFrom matches them until the peer's cut ends or expires.
+func (f *firewall) cutFrom(p netip.Addr) []expr.Any {
+	return append(from(p), &expr.Lookup{SourceRegister: 1, SetName: f.cut.Name, SetID: f.cut.ID})
+}
+
+func count(what string, p netip.Addr) expr.Any {
+	return &expr.Objref{Type: unix.NFT_OBJECT_COUNTER, Name: what + p.String()}
+}
+
+// set cuts the links from exactly these peers, for the next cutTimeout. Those that are true are refused.
+func (f *firewall) set(peers map[netip.Addr]bool) error {
 	var elements []nftables.SetElement
-	for _, p := range peers {
+	f.conn.FlushChain(f.refusals)
+	for p, refused := range peers {
 		elements = append(elements, nftables.SetElement{Key: p.AsSlice()})
+		if refused {
+			for _, rule := range refusal.Rules(f.cutFrom(p), count(dropped, p)) {
+				f.rule(f.refusals, rule)
+			}
+		}
 	}
 	f.conn.FlushSet(f.cut) // in one transaction with the additions
 	var err error

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -35,7 +36,7 @@ type fleet struct {
 	lose context.CancelCauseFunc
 
 	mu       sync.Mutex
-	cut      map[node.Link]bool
+	cut      map[node.Link]node.Impairment
 	launched []*nodeagent.Node
 	verified bool // see [fleet.verifyAddresses]
 	closed   bool
@@ -55,7 +56,7 @@ func newFleet(c Config, nodes int, wanted []capability.Name) *fleet {
 		c.Command = []string{"ssh"}
 	}
 	c.Dir, c.Port = cmp.Or(c.Dir, defaultDir), cmp.Or(c.Port, defaultPort)
-	f := &fleet{config: c, wanted: wanted, programs: map[string]string{}, cut: map[node.Link]bool{}}
+	f := &fleet{config: c, wanted: wanted, programs: map[string]string{}, cut: map[node.Link]node.Impairment{}}
 	f.ctx, f.lose = context.WithCancelCause(context.Background())
 	for i, name := range node.Names(nodes) {
 		h := c.Hosts[i]
@@ -205,14 +206,12 @@ func (f *fleet) Shape(ctx context.Context, links map[node.Link]node.Impairment) 
 	if err := f.verifyAddresses(ctx); err != nil {
 		return err
 	}
-	for l, i := range links {
-		f.cut[l] = i.Drop
-	}
+	maps.Copy(f.cut, links)
 	return f.each(func(to *hostNode) error {
-		var peers []netip.Addr
+		peers := map[netip.Addr]bool{}
 		for _, from := range f.nodes {
-			if f.cut[node.Link{From: from.name, To: to.name}] {
-				peers = append(peers, from.address)
+			if i := f.cut[node.Link{From: from.name, To: to.name}]; i.Drop {
+				peers[from.address] = i.Refuse
 			}
 		}
 		return nodeagent.Do(ctx, to.firewall.conn, "Agent.Cut", peers)
