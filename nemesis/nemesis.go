@@ -83,6 +83,8 @@ func Default() Families {
 		"hold":            holdLinks,
 		"hold-connection": holdConnection,
 		"reset":           reset,
+		"refuse":          refuse,
+		"backlog":         backlog,
 		"freeze":          newFreeze(nil),
 		"large-entry":     largeEntry,
 		"large-state":     largeState,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -25,7 +26,11 @@ var (
 	snapshot   = operation("snapshot", "take a snapshot of a member's state and discard it", capability.SaveSnapshot)
 	compact    = operation("compact", "compact the store, keeping only the newest version of each key", capability.Compact)
 	largeEntry = operation("large-entry", "replicate a very large request that changes nothing", capability.LargeEntry)
+	backlog    = operation("backlog", "send hundreds of requests at once that change nothing", capability.SmallEntry)
 )
+
+// backlogSize is several times the number of entries that servers commonly send, store or apply in one batch.
+const backlogSize = 400
 
 // These limit one request to a member.
 const (
@@ -41,7 +46,7 @@ func operation(name, about string, call capability.Name) Family {
 		selectors = []string{selector.Leader}
 	}
 	return newFamily(Family{
-		About: about, Aims: selectors, Rare: true,
+		About: about, Aims: selectors, Rare: true, Explicit: call == capability.SmallEntry,
 		Deeds: fault.ActionKinds{name: nodeAction(fault.ActionKind{
 			About: about, Asks: []capability.Name{call}, Operation: true,
 		}, func(_ []string, s operationSettings) (history.Impact, error) {
@@ -85,6 +90,9 @@ func operate(ctx context.Context, in *fault.Injection, call capability.Name, nod
 		}
 		request = func(ctx context.Context, n node.Node) error { return mover.MoveLeaderTo(ctx, n, in.Member(to)) }
 	}
+	if call == capability.SmallEntry {
+		request = concurrently(backlogSize, request)
+	}
 	timeout := operationTimeout
 	if call != capability.Defragment && call != capability.SaveSnapshot { // the others are quick, or lack a quorum
 		timeout = quorumTimeout
@@ -121,6 +129,21 @@ func operate(ctx context.Context, in *fault.Injection, call capability.Name, nod
 	}
 	in.Saw("outcome", outcomes)
 	return nil
+}
+
+// concurrently returns a request that makes another one many times at once. It is refused only if all of them are.
+func concurrently(times int, request func(context.Context, node.Node) error) func(context.Context, node.Node) error {
+	return func(ctx context.Context, n node.Node) error {
+		errs := make([]error, times)
+		var requests sync.WaitGroup
+		for i := range errs {
+			requests.Go(func() { errs[i] = request(ctx, n) })
+		}
+		requests.Wait()
+
+		accepted := slices.IndexFunc(errs, func(err error) bool { return !errors.Is(err, target.ErrNotApplied) })
+		return errs[max(0, accepted)]
+	}
 }
 
 // answers reports whether a member runs and can be reached. A request that it has not refused has then begun there.

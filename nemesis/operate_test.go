@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // An operation that no node acknowledged is not confirmed, whether it was refused or unanswered.
@@ -35,6 +38,42 @@ func TestUnacknowledgedOperations(t *testing.T) {
 		require.NoError(t, Default().Deeds()[d.Kind].Do(t.Context(), in, d), "n1 did it")
 		require.False(t, in.DidNothing())
 	})
+}
+
+// gatherer is a target that answers no request until it has a whole backlog, and then refuses some.
+type gatherer struct {
+	*harnesstest.Fake
+	requests *atomic.Int64
+	complete chan struct{}
+	refused  int64
+}
+
+func (g gatherer) Operate(context.Context, node.Node, capability.Name) error {
+	n := g.requests.Add(1)
+	if n == backlogSize {
+		close(g.complete)
+	}
+	<-g.complete
+	if n <= g.refused {
+		return target.ErrNotApplied
+	}
+	return context.DeadlineExceeded
+}
+
+func TestABacklogIsSentAtOnce(t *testing.T) {
+	for refused, confirmed := range map[int64]bool{0: true, backlogSize - 1: true, backlogSize: false} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			system := gatherer{fake, new(atomic.Int64), make(chan struct{}), refused}
+			c := cluster.New(system, fake, node.Names(3), func(string) {})
+			require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
+			defer func() { require.NoError(t, c.Close()) }()
+
+			d := fault.Action{Kind: "backlog", Nodes: []string{"n1"}}
+			err := Default().Deeds()[d.Kind].Do(t.Context(), c.NewInjection(), d)
+			require.Equal(t, confirmed, err == nil, "%d refused: %v", refused, err)
+		})
+	}
 }
 
 // failingMover is a target whose transfers begin and time out.

@@ -52,6 +52,25 @@ var partition = newFamily(Family{
 	hints: scheduler.Hints{HolderWeight: 1},
 }, partitions("partition", "cut"))
 
+// refuse is a partition in which a call to a peer fails at once. A server then runs its code for errors and retries,
+// where silence would keep it waiting.
+var refuse = newFamily(Family{
+	About:    "partition nodes, and refuse their TCP connections instead of dropping packets",
+	Shapes:   partitionVariants,
+	Aims:     partitionSelectors,
+	Explicit: true,
+	Deeds:    fault.ActionKinds{"refuse": refuseAction()},
+}, partitions("refuse", "refuse"))
+
+func refuseAction() fault.ActionKind {
+	kind := linkAction("answer TCP with resets, and lose all else that is sent", capability.LinkRefuse,
+		func(links []node.Link) history.Impact { return history.Impact{Cut: links} },
+		func(noSettings) (node.Impairment, error) { return node.Impairment{Drop: true, Refuse: true}, nil },
+	)
+	kind.Needs = append(kind.Needs, capability.LinkCut)
+	return kind
+}
+
 // partitions returns the chooser of a family that applies an action to the links between the sides of a partition.
 func partitions(family, kind string) chooser {
 	return func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
@@ -183,7 +202,7 @@ func outvoted(v fault.View) []string {
 	var cut history.Impact
 	for _, f := range v.Standing {
 		for _, d := range f.Fault.Deeds {
-			if d.Kind == "cut" || d.Kind == "hold" {
+			if d.Kind == "cut" || d.Kind == "hold" || d.Kind == "refuse" {
 				cut.Cut = append(cut.Cut, d.Links...)
 			}
 		}

@@ -112,7 +112,7 @@ func (d *Desk) State() (State, error) {
 func faultOf(f fault.Active) Fault {
 	out := Fault{ID: f.ID, Name: f.Fault.Name(), Nodes: f.Fault.Nodes, Since: f.Since}
 	for _, action := range f.Fault.Deeds {
-		if action.Kind == "cut" || action.Kind == "hold" {
+		if action.Kind == "cut" || action.Kind == "hold" || action.Kind == "refuse" {
 			out.Cut = append(out.Cut, action.Links...)
 		}
 	}

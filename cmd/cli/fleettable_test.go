@@ -25,6 +25,7 @@ var fleetFeatures = []struct {
 	{about: "target files with an `image`", needs: []capability.Name{capability.NodeImage}},
 	{faults: []string{"partition", "flaky", "kill", "restart", "pause", "amnesia", "bitrot"}},
 	{faults: []string{"delay", "rate"}},
+	{faults: []string{"refuse"}},
 	{faults: []string{"loss", "reorder", "corrupt", "duplicate", "hold", "hold-connection", "reset", "unplug", "clients"}},
 	{faults: []string{"replace", "remove"}},
 	{

@@ -124,7 +124,7 @@
 //	CompanionHost        starting those processes from a Go test without TestMain
 //
 //	Operations
-//	Operator             maintenance as faults (MoveLeader, Defragment, SaveSnapshot, Compact, LargeEntry)
+//	Operator             maintenance as faults (MoveLeader, Defragment, SaveSnapshot, Compact, LargeEntry, SmallEntry)
 //	QuotaAlarmer         the fault quota (QuotaAlarm)
 //	BallastStorer        the fault large-state (LargeState)
 //	LeaderMover          letting each member lead at the end of a run

@@ -11,8 +11,8 @@ import (
 )
 
 // Operator is a target whose members accept requests of an operator: those of [capability.MoveLeader],
-// [capability.Defragment], [capability.SaveSnapshot], [capability.Compact] and [capability.LargeEntry] that
-// [Target].Can lists.
+// [capability.Defragment], [capability.SaveSnapshot], [capability.Compact], [capability.LargeEntry] and
+// [capability.SmallEntry] that [Target].Can lists. The last is requested by many goroutines at once.
 type Operator interface {
 	// Operate sends a request to one member. An error that wraps [ErrNotApplied] proves that it had no effect.
 	Operate(ctx context.Context, n node.Node, what capability.Name) error

@@ -57,6 +57,8 @@ var (
 		"stall-at":      {Kind: "stall-at", Nodes: []string{"n1", "n3"}, With: json.RawMessage(`{"point":"beforeSave","for":"50ms"}`)},
 		"freeze":        {Kind: "freeze", Nodes: []string{"n1", "n2"}, With: json.RawMessage(`{"goroutines":2,"draw":3}`)},
 		"large-entry":   {Kind: "large-entry", Nodes: []string{"n1"}},
+		"backlog":       {Kind: "backlog", Nodes: []string{"n1"}},
+		"refuse":        {Kind: "refuse", Links: node.Link{From: "n1", To: "n2"}.Both()},
 		"large-state":   {Kind: "large-state", Nodes: []string{"n1"}},
 		"snapshot":      {Kind: "snapshot", Nodes: []string{"n3"}},
 	}

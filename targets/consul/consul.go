@@ -437,7 +437,7 @@ func (t *Target) Can() []capability.Name {
 		capability.Lease,
 		capability.Leader, capability.MoveLeader, capability.SaveSnapshot, capability.ReplaceMember, capability.Clock,
 		capability.TimeOfDay,
-		capability.KVTree, capability.Failpoints, capability.LargeEntry, capability.LargeState,
+		capability.KVTree, capability.Failpoints, capability.LargeEntry, capability.LargeState, capability.SmallEntry,
 	}
 	if t.authority == nil {
 		can = append(can, capability.RaftMessages)

@@ -20,7 +20,9 @@ func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name)
 	case capability.MoveLeader: // a follower forwards it to the leader
 		return t.transfer(ctx, n, "")
 	case capability.LargeEntry:
-		return t.largeEntries(ctx, n)
+		return t.idleEntries(ctx, n, valuesPerSegment, largeValue)
+	case capability.SmallEntry:
+		return t.idleEntries(ctx, n, 1, 1)
 	case capability.SaveSnapshot:
 		err := t.operate(ctx, http.MethodGet, n, "/v1/snapshot?stale")
 		if err != nil { // a snapshot changes nothing, so any error is a definite failure
@@ -51,10 +53,10 @@ func (t *Target) transfer(ctx context.Context, n node.Node, query string) error 
 // largeValue is below the default limit of a value, 512 KiB. Three of them fill a segment of raft-wal that has 1 MiB.
 const largeValue, valuesPerSegment = 360 << 10, 3
 
-// largeEntries commits writes that change nothing, because their key does not have the index that they expect.
-func (t *Target) largeEntries(ctx context.Context, n node.Node) error {
-	value := make([]byte, largeValue)
-	for range valuesPerSegment {
+// idleEntries commits writes that change nothing, because their key does not have the index that they expect.
+func (t *Target) idleEntries(ctx context.Context, n node.Node, count, size int) error {
+	value := make([]byte, size)
+	for range count {
 		err := t.exchange(ctx, http.MethodPut, n, "/v1/kv/sunder-large-entry?cas=1", bytes.NewReader(value), io.Discard)
 		if err != nil {
 			return err

@@ -282,7 +282,7 @@ func (t *Target) Can() []capability.Name {
 		capability.Lease, capability.Leader,
 		capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact, capability.Clock,
 		capability.TimeOfDay,
-		capability.Failpoints, capability.QuotaAlarm, capability.LargeEntry,
+		capability.Failpoints, capability.QuotaAlarm, capability.LargeEntry, capability.SmallEntry,
 	}
 	if !t.peerTLS {
 		can = append(can, capability.RaftMessages)

@@ -31,7 +31,9 @@ func (t *Target) Operate(ctx context.Context, n node.Node, what capability.Name)
 	case capability.Compact:
 		return t.compact(ctx, n, c)
 	case capability.LargeEntry:
-		return t.largeEntry(ctx, n)
+		return t.idleEntry(ctx, n, largeEntrySize)
+	case capability.SmallEntry:
+		return t.idleEntry(ctx, n, 1)
 	default:
 		return fmt.Errorf("%s: %w", what, target.ErrNotApplied) // nothing was sent
 	}
@@ -113,13 +115,13 @@ func (t *Target) compact(ctx context.Context, n node.Node, c etcdserverpb.Mainte
 // largeEntrySize is above the 1 MiB that etcd's Raft puts into one message, and below the default limit of a request.
 const largeEntrySize = 1100 << 10
 
-// largeEntry commits a transaction whose large put is in the branch that is not taken, so it makes no revision.
-func (t *Target) largeEntry(ctx context.Context, n node.Node) error {
+// idleEntry commits a transaction whose put of some bytes is in the branch that is not taken, so it makes no revision.
+func (t *Target) idleEntry(ctx context.Context, n node.Node, size int) error {
 	conn, err := t.conn(n)
 	if err != nil {
 		return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
-	put := &etcdserverpb.PutRequest{Key: []byte("sunder-large-entry"), Value: make([]byte, largeEntrySize)}
+	put := &etcdserverpb.PutRequest{Key: []byte("sunder-large-entry"), Value: make([]byte, size)}
 	_, err = etcdserverpb.NewKVClient(conn).Txn(ctx, &etcdserverpb.TxnRequest{ // without comparisons, it succeeds
 		Failure: []*etcdserverpb.RequestOp{{Request: &etcdserverpb.RequestOp_RequestPut{RequestPut: put}}},
 	})

@@ -52,6 +52,8 @@ const (
 	onlyWatches               // likewise, except for their watches
 	powerOff                  // like crash, but a power failure wherever that is possible
 	slowClock                 // make their timeouts several times as long
+	refuse                    // like cutAway, but the links refuse connections
+	backlog                   // send them hundreds of requests at once
 )
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
@@ -117,6 +119,11 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		return plainFault("move-leader", selector.Up(v, nodes))
 	case largeEntry:
 		return plainFault("large-entry", selector.Up(v, nodes))
+	case backlog:
+		return plainFault("backlog", selector.Up(v, nodes))
+	case refuse:
+		links = selector.Between(nodes, others)
+		return &fault.Fault{Family: "refuse", Nodes: nodes, Deeds: []fault.Action{{Kind: "refuse", Links: links}}}
 	case compact, defragment, replace, remove, alarm, shutDown, idle, largeState:
 		family := map[action]string{
 			compact: "compact", defragment: "defragment", replace: "replace", alarm: "quota", shutDown: "restart",

@@ -13,7 +13,8 @@ import (
 )
 
 // A wrong quorum or a forgotten vote does harm only while two members claim the leadership. Timeouts keep that time
-// short, and this file has the scenarios that prolong it.
+// short, and this file has the scenarios that prolong it. Clients rush to the new leader and then to the old one, which
+// may answer a comparison or a deletion from its own state, because there the call would change nothing.
 
 // rivalCandidates returns those scenarios.
 func rivalCandidates(c Catalogue, v fault.View) []candidate {
@@ -32,7 +33,8 @@ func rivalCandidates(c Catalogue, v fault.View) []candidate {
 func pausedMinority(r *rand.Rand) []step {
 	return []step{
 		assignLoyal, begin(cutAway, loyal), awaitLastAnswers, begin(suspend, loyal),
-		awaitElection, rush(leader), awaitWrite, wait(r, 0.3, 1), heal(suspend, loyal), wait(r, 1, 2),
+		awaitElection, rush(leader), awaitWrite, wait(r, 0.3, 1),
+		rush(oldLeader), heal(suspend, loyal), wait(r, 1, 2),
 	}
 }
 
@@ -51,13 +53,15 @@ const slowRate = 0.1
 // slowMinority cuts a leader off with some of its followers, and slows its clock so that it does not step down. At
 // the heal, it receives answers from before the election of its successor.
 func slowMinority(r *rand.Rand) []step {
-	slowLeader := func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-		return begin(slowClock, oldLeader)(p, r, withClocks(v))
-	}
 	return []step{
 		assignLoyal, slowLeader, awaitEffect, begin(cutAway, loyal), awaitElection, rush(leader), awaitWrite,
-		wait(r, 1, 2), awaitStepDown,
+		wait(r, 0.3, 0.6), rush(oldLeader), wait(r, 0.7, 1.4), awaitStepDown,
 	}
+}
+
+// slowLeader slows the clock of the old leader, if that is possible.
+func slowLeader(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+	return begin(slowClock, oldLeader)(p, r, withClocks(v))
 }
 
 // awaitStepDown lets the old leader step down before its links are healed, if late answers must be avoided.

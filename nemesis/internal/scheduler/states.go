@@ -31,7 +31,34 @@ func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
 	add(replaces, 12, replacements)
 	add(replaces && cuts && c.supports(v, "delay"), 8, unheardPromotion)
 	add(replaces && cuts && large && c.supports(v, "pause"), 30, staleLeaderAndNewcomer) // few runs are large enough
+	add(c.supports(v, "refuse"), 10, refusedLinks)
+	add(cuts && c.supports(v, "backlog"), 10, longTail)
 	return parts
+}
+
+// refusedLinks lets the connections of a leader or of followers be refused for longer than a lease lasts. Whatever a
+// member forwards or retries then fails at once, many times, until its limits are reached.
+func refusedLinks(r *rand.Rand) []step {
+	hit := random.OneOf(r, oldLeader, few)
+	return []step{
+		assignFew(0), begin(refuse, hit), awaitEffect, outlastLease(r), wait(r, 2, 16), heal(refuse, hit), awaitWrite,
+	}
+}
+
+// longTail gives a leader hundreds of entries that it cannot commit, and lets it lead again soon after it has stepped
+// down. Mostly a successor has overwritten those entries by then. Otherwise no successor had a quorum, and the old
+// leader begins its term with all of them to commit and apply (Raft §5.3, §5.4.2).
+func longTail(r *rand.Rand) []step {
+	steps := []step{
+		slowLeader, awaitEffect, begin(cutAway, leadersSide), launch(backlog, oldLeader), rush(oldLeader),
+		wait(r, 2, 4), heal(slowClock, oldLeader), awaitEffect, wait(r, 2, 3),
+	}
+	if r.IntN(3) == 0 {
+		return slices.Concat([]step{begin(cutAway, laggards)}, steps,
+			[]step{heal(cutAway, leadersSide), awaitWrite, wait(r, 1, 2), surface()})
+	}
+	return append(steps, awaitElection, awaitWrite, heal(cutAway, leadersSide), awaitTerm(oldLeader),
+		transfer(oldLeader), awaitHandOver, rush(oldLeader), awaitWrite, wait(r, 1, 2), surface())
 }
 
 // absence changes every kind of replicated state while a minority is away, and compares the members when it is back.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,7 +51,7 @@ func searchView(n int) fault.View {
 }
 
 func TestStateScenarios(t *testing.T) {
-	for n, want := range map[int]int{3: 6, 4: 6, 5: 7, 7: 7} {
+	for n, want := range map[int]int{3: 8, 4: 8, 5: 9, 7: 9} {
 		v := searchView(n)
 		all := stateCandidates(builtIn().withExplicit(), v)
 		require.Len(t, all, want)
@@ -97,4 +98,75 @@ func TestTheWitnessOfReplacementsRestarts(t *testing.T) {
 	require.Equal(t, gone[0], gone[2], "a replacement is replaced")
 	require.Len(t, restarted, 1)
 	require.NotContains(t, gone, restarted[0])
+}
+
+// movesOf plays a scenario of a search in a cluster that elects whom it is asked to. It returns the moves that start or
+// heal a fault or begin a rush, as text, and their times.
+func movesOf(t *testing.T, s scenario, seed uint64, v fault.View) (moves []string, at map[string]time.Duration) {
+	r := rand.New(rand.NewPCG(seed, 1))
+	at = map[string]time.Duration{}
+	add := func(move string) {
+		moves = append(moves, move)
+		at[move] = v.Elapsed
+	}
+	v.Statuses = map[string]history.Status{}
+	for _, n := range v.Nodes {
+		v.Statuses[n] = history.Status{}
+	}
+	var families []string // by ID
+	for p := newPlay(builtIn().withExplicit(), r, s); ; {
+		m, over := p.next(r, v)
+		if over {
+			return moves, at
+		}
+		require.Less(t, v.Elapsed, time.Minute, "it ends")
+		for _, id := range m.Heal {
+			add("heal " + families[id])
+		}
+		v.Standing = afterHealing(v, m.Heal).Standing
+		if m.Start != nil {
+			add(m.Start.Family + " " + m.Start.Nodes[0])
+			v.Standing = append(v.Standing, fault.Active{ID: len(families), Fault: *m.Start, Since: v.Elapsed})
+			families = append(families, m.Start.Family)
+		}
+		if m.Rush != "" {
+			add("rush " + m.Rush)
+		}
+		switch {
+		case p.receiver != "":
+			v.Leaders = []string{p.receiver}
+		case slices.Contains(m.Until, fault.Trigger{Event: fault.LeaderElected}):
+			v.Leaders = []string{"n2"}
+		}
+		v.Elapsed += m.Wait
+	}
+}
+
+func TestRefusalsOutlastALease(t *testing.T) {
+	v := searchView(3)
+	v.Lease = 20 * time.Second
+	for seed := range uint64(8) {
+		moves, at := movesOf(t, refusedLinks, seed, v)
+		require.Len(t, moves, 2)
+		require.Greater(t, at["heal refuse"]-at[moves[0]], v.Lease)
+	}
+}
+
+func TestALeaderWithALongTailLeadsAgain(t *testing.T) {
+	transfers := map[bool]int{}
+	for seed := range uint64(20) {
+		moves, _ := movesOf(t, longTail, seed, searchView(3))
+		backlog := slices.Index(moves, "backlog n1")
+		require.Contains(t, []string{"partition n1", "hold n1"}, moves[backlog-1], "it cannot commit the entries")
+		transfers[slices.Contains(moves[backlog:], "move-leader n2")]++
+	}
+	require.Len(t, transfers, 2, "with and without a successor")
+}
+
+func TestClientsRushToBothRivals(t *testing.T) {
+	for _, s := range []scenario{pausedMinority, slowMinority} {
+		moves, _ := movesOf(t, s, 1, searchView(3))
+		rushes := slices.DeleteFunc(moves, func(move string) bool { return !strings.HasPrefix(move, "rush") })
+		require.Equal(t, []string{"rush n2", "rush n1"}, rushes)
+	}
 }
