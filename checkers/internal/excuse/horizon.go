@@ -32,8 +32,8 @@ func (l *Ledger) Horizon(keepAlive bool, from, to time.Duration) time.Duration {
 // horizonOf is [Ledger.Horizon] for one leader.
 func (l *Ledger) horizonOf(r reign, keepAlive bool, from, to time.Duration) time.Duration {
 	if l.notes.Test.Has(history.SessionTimers) {
-		// Consul's followers forward their calls, and its new leader renews before it has applied its log. Only an entry of
-		// the leader's own reign shows its state.
+		// Consul's followers forward their calls, and its new leader renews before it has applied its log. Only an
+		// entry of the leader's own reign shows its state.
 		if at := l.Applied(AnyNode, min(from, r.replaced-margin)); at > r.won {
 			return at
 		}

@@ -1,2 +1,2 @@
-// Package refusal has the nftables rules by which a cut link refuses connections. All fleets with such rules share them.
+// Package refusal has the nftables rules by which a cut link refuses connections. The fleets share them.
 package refusal
