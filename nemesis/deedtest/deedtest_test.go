@@ -58,6 +58,8 @@ var (
 		"freeze":        {Kind: "freeze", Nodes: []string{"n1", "n2"}, With: json.RawMessage(`{"goroutines":2,"draw":3}`)},
 		"stall-block":   {Kind: "stall-block", Nodes: []string{"n1"}, With: json.RawMessage(`{"block":"store.Write~block.1"}`)},
 		"large-entry":   {Kind: "large-entry", Nodes: []string{"n1"}},
+		"backlog":       {Kind: "backlog", Nodes: []string{"n1"}},
+		"refuse":        {Kind: "refuse", Links: node.Link{From: "n1", To: "n2"}.Both()},
 		"large-state":   {Kind: "large-state", Nodes: []string{"n1"}},
 		"snapshot":      {Kind: "snapshot", Nodes: []string{"n3"}},
 	}

@@ -1,0 +1,2 @@
+// Package refusal has the nftables rules by which a cut link refuses connections. The fleets share them.
+package refusal
