@@ -263,16 +263,16 @@ func (r *runner) examine(ctx context.Context, served bool) error {
 		}
 	}
 
-	if r.test.RecordFailpoints && len(r.test.OtherVersions) == 0 && ctx.Err() == nil { // versions differ in their blocks
-		if err := observe.SaveProfile(ctx, r.record, r.cluster, r.test.Dir); err != nil {
-			return fmt.Errorf("save the counters of blocks: %w", err)
-		}
-	}
-
 	r.tap.stop() // a restored cluster uses its terms again
 	if r.backup != nil && served && !r.status.failedFast() {
 		r.observer.Retire()
 		r.backup.Restore(ctx, r.test.LaunchTimeout+r.test.RecoverTimeout)
+	}
+
+	if r.test.RecordFailpoints && len(r.test.OtherVersions) == 0 && ctx.Err() == nil { // versions differ in their blocks
+		if err := observe.SaveProfile(ctx, r.record, r.cluster, r.test.Dir); err != nil {
+			return fmt.Errorf("save the counters of blocks: %w", err)
+		}
 	}
 	return nil
 }

@@ -124,9 +124,10 @@ func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) 
 		return b, err
 	}
 
-	const retryInterval = 5 * time.Millisecond // the process may be starting
+	// A named block may be in the start of a process. Random ones are meant for the process that ran when they were chosen.
+	const retryInterval = 5 * time.Millisecond
 	awaitHit, err := setter.SetTrap(ctx, trap)
-	for err != nil && wait.Sleep(ctx, retryInterval) {
+	for err != nil && s.Block != "" && wait.Sleep(ctx, retryInterval) {
 		awaitHit, err = setter.SetTrap(ctx, trap)
 	}
 	if err != nil {

@@ -7,12 +7,13 @@ import (
 	"go/ast"
 	"go/token"
 	"slices"
+	"unicode"
 
 	"github.com/sunder-dev/sunder/harness/failpoint"
 )
 
-// This file gives each block of a program a counter, under the same rules as for failpoints. The blocks are those of
-// "go test -cover", but without their braces, so that a line of code seldom belongs to two of them.
+// This file gives each block of a program a counter, under the same rules as for failpoints. The blocks are like those
+// of "go test -cover", but without their braces, so that a line seldom belongs to two of them.
 
 // A blockTable numbers the blocks of a program.
 type blockTable struct {
@@ -77,8 +78,10 @@ func (m blockMarker) visit(n ast.Node) bool {
 			m.markList(next.Pos(), []ast.Stmt{next})
 			m.file.insert(next.End(), " }")
 		}
-	case *ast.CaseClause, *ast.CommClause:
-		m.markList(n.Pos(), statements(n)) // a changed case has not run until it was taken
+	case *ast.CaseClause:
+		m.markClause(n, n.Colon)
+	case *ast.CommClause:
+		m.markClause(n, n.Colon)
 	case *ast.BlockStmt:
 		if len(n.List) > 0 && !isClause(n.List[0]) {
 			m.markList(n.List[0].Pos(), n.List)
@@ -95,70 +98,108 @@ func isClause(s ast.Stmt) bool {
 	return false
 }
 
+// markClause marks a case. Its first block includes its condition, because a changed case has not run until it was
+// taken.
+func (m blockMarker) markClause(clause ast.Stmt, colon token.Pos) {
+	if len(statements(clause)) == 0 {
+		m.add(colon+1, span{clause.Pos(), colon + 1}, 0)
+	}
+	m.markList(clause.Pos(), statements(clause))
+}
+
+// A span is the code from one position up to another.
+type span struct{ from, to token.Pos }
+
 // markList divides a list of statements into blocks, of which the first begins at from.
 func (m blockMarker) markList(from token.Pos, list []ast.Stmt) {
 	first := 0
 	for i, s := range list {
-		end, branches := straightUntil(s)
+		parts, ends := straightParts(s)
 		if i+1 < len(list) {
-			_, labeled := list[i+1].(*ast.LabeledStmt)
-			if !branches && !labeled {
+			if _, labeled := list[i+1].(*ast.LabeledStmt); !ends && !labeled {
 				continue
 			}
 		}
 		if first > 0 {
 			from = list[first].Pos()
 		}
-		m.add(from, end, list[first:i+1])
+		m.add(entryOf(list[first]), span{from, parts[0].to}, i+1-first)
+		for _, rest := range parts[1:] {
+			if int(rest.to-rest.from) > len("())") {
+				m.add(entryOf(s), rest, 0)
+			}
+		}
 		first = i + 1
 	}
 }
 
-// straightUntil returns where the code ends that runs whenever a statement begins, and whether a branch follows.
-func straightUntil(s ast.Stmt) (end token.Pos, branches bool) {
-	end = s.End()
+// straightParts returns the code that runs whenever a statement begins: all before its body, except for the bodies of
+// function literals. It also reports whether the statement ends a block. One that waits for another goroutine does,
+// unlike in "go test -cover", because the code after it may never run.
+func straightParts(s ast.Stmt) (parts []span, ends bool) {
+	rest := span{s.Pos(), s.End()}
 	ast.Inspect(s, func(n ast.Node) bool {
+		if n == nil || n.Pos() >= rest.to {
+			return false
+		}
 		switch n := n.(type) {
-		case *ast.BlockStmt: // also that of a function literal
-			end = min(end, n.Lbrace)
-			branches = true
+		case *ast.FuncLit:
+			parts = append(parts, span{rest.from, n.Body.Pos()})
+			rest.from = n.End()
+			return false
+		case *ast.BlockStmt:
+			rest.to = n.Pos()
 			return false
 		case *ast.BranchStmt, *ast.ReturnStmt:
-			branches = true
+			ends = true
+		case *ast.UnaryExpr:
+			ends = ends || n.Op == token.ARROW
+		case *ast.SelectorExpr:
+			ends = ends || n.Sel.Name == "Wait"
 		}
 		return true
 	})
-	return end, branches
+	return append(parts, rest), ends || len(parts) > 0 || rest.to < s.End()
+}
+
+// entryOf returns the place for the counter of a statement. That is after a label, which a goto may jump to, unless the
+// label must stay with its loop or switch.
+func entryOf(s ast.Stmt) token.Pos {
+	labeled, ok := s.(*ast.LabeledStmt)
+	if !ok {
+		return s.Pos()
+	}
+	switch labeled.Stmt.(type) {
+	case *ast.ForStmt, *ast.RangeStmt, *ast.SwitchStmt, *ast.TypeSwitchStmt, *ast.SelectStmt:
+		return s.Pos()
+	}
+	return entryOf(labeled.Stmt)
 }
 
 // add records a block, and inserts the call that counts it.
-func (m blockMarker) add(from, to token.Pos, list []ast.Stmt) {
-	if from >= to { // it is only the brace of a nested block
+func (m blockMarker) add(at token.Pos, code span, statements int) {
+	if code.from >= code.to { // it is only the brace of a nested block
 		return
-	}
-	at := list[0].Pos()
-	if labeled, ok := list[0].(*ast.LabeledStmt); ok {
-		switch labeled.Stmt.(type) {
-		case *ast.ForStmt, *ast.RangeStmt, *ast.SwitchStmt, *ast.TypeSwitchStmt, *ast.SelectStmt, *ast.LabeledStmt:
-		default: // only a goto can name it, and must not skip the counter
-			at = labeled.Stmt.Pos()
-		}
 	}
 	m.file.insert(at, fmt.Sprintf("%s.Pass(%d); ", hookName, len(m.blocks)))
 
-	start := m.file.offsets.PositionFor(from, false)
-	end := m.file.offsets.PositionFor(to, false)
+	start := m.file.offsets.PositionFor(code.from, false)
+	end := m.file.offsets.PositionFor(code.to, false)
 	m.blocks = append(m.blocks, failpoint.Block{
-		Function: m.function, File: m.file.name, ID: m.file.blockID(start.Offset), Statements: len(list),
+		Function: m.function, File: m.file.name, ID: m.file.blockID(start.Offset), Statements: statements,
 		Line: start.Line, Column: start.Column, EndLine: end.Line, EndColumn: end.Column,
 	})
 }
 
-// blockID returns a hash of a block's first line, and of the line before, which usually has its condition.
+// blockID returns a hash of a block's first line and the two before it. Those usually have its condition, and the call
+// whose error that tests.
 func (f *sourceFile) blockID(offset int) string {
-	before := bytes.TrimSpace(f.text[:offset])
-	before = before[bytes.LastIndexByte(before, '\n')+1:]
+	from := offset
+	for range 2 {
+		before := bytes.TrimRightFunc(f.text[:from], unicode.IsSpace)
+		from = bytes.LastIndexByte(before, '\n') + 1
+	}
 	line, _, _ := bytes.Cut(f.text[offset:], []byte("\n"))
-	sum := sha256.Sum256(bytes.Join(slices.Concat(bytes.Fields(before), bytes.Fields(line)), nil))
+	sum := sha256.Sum256(bytes.Join(bytes.Fields(f.text[from:offset+len(line)]), nil))
 	return fmt.Sprintf("%x", sum[:3])
 }

@@ -34,7 +34,7 @@ func kind(n int) string {
 		return "few"
 	case n < 0: // 0
 		panic("negative")
-	default:
+	default: // 997
 	}
 	if n == 3 { // 997
 		return "three" // 1
@@ -64,10 +64,16 @@ outer:
 		}
 	}
 	{
-		_ = func() {
+		_ = []any{func() {
 			println("unused") // 0
+		},
+			tries, // 1
 		}
 	}
+	go func() {
+		<-make(chan int)
+		println("stopped") // 0
+	}()
 	println(raft.Name(), early) // 1
 	for {
 	}
@@ -130,12 +136,12 @@ func TestTheNameOfABlockFollowsItsCode(t *testing.T) {
 		}
 		return all
 	}
-	const onFull, onClosed = "if full {\nreturn\n}\n", "if closed {\nreturn\n}\n"
+	const write, sync = "err = write()\nif err != nil {\nreturn\n}\n", "err = sync()\nif err != nil {\nreturn\n}\n"
 
-	name := names(onFull)[1]
+	name := names(write)[1]
 	require.Regexp(t, `^wal\.f~block\.[0-9a-f]{6}$`, name)
-	require.Contains(t, names(onClosed+"\t"+onFull), name, "other code has moved it")
-	require.NotContains(t, names(onClosed), name, "it has another condition")
-	require.NotContains(t, names(onFull+onFull), name, "it has a twin")
-	require.Subset(t, names(onFull+onFull), []string{name + "~1of2", name + "~2of2"})
+	require.Contains(t, names(sync+"\t"+write), name, "other code has moved it")
+	require.NotContains(t, names(sync), name, "it follows another call")
+	require.NotContains(t, names(write+write), name, "it has a twin")
+	require.Subset(t, names(write+write), []string{name + "~1of2", name + "~2of2"})
 }

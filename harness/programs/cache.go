@@ -11,7 +11,7 @@ import (
 )
 
 // edition must change whenever the code that sunder adds to programs does, so that cached programs are rebuilt.
-const edition = "2"
+const edition = "3"
 
 // cacheDir returns a directory in sunder's part of the user's cache.
 func cacheDir(name string) (string, error) {

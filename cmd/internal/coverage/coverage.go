@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -36,6 +37,9 @@ func Read(dir string) (s Sum, err error) {
 	}
 	if err = json.Unmarshal(text, &s.profile); err == nil {
 		s.blocks, err = s.profile.Blocks()
+	}
+	if err == nil && (s.profile.Program == "" || s.Empty()) {
+		err = errors.New("it is not a profile")
 	}
 	if err != nil {
 		return Sum{}, fmt.Errorf("%s: %w", name, err)

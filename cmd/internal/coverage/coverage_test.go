@@ -24,6 +24,8 @@ func TestChangedLines(t *testing.T) {
 		"removed at both ends":  {"a b c d", "b c", []int{1, 2}},
 		"removed amid comments": {"a //x b //y c", "a //x //y c", []int{1, 4}},
 		"replaced by a comment": {"a b c", "a //b c", []int{1, 3}},
+		"removed after an if":   {"f{ \tif{ \t\ta \t} \tb }", "f{ \tif{ \t\ta \t} }", []int{2, 5}},
+		"moved into an if":      {"if{ } a", "if{ \ta }", []int{1, 2}},
 		"only comments":         {"a //x b c", "a b //y c", nil},
 		"everything removed":    {"a", "", nil},
 	} {
@@ -71,7 +73,11 @@ m/tool/f.go:1.1,1.2 1 0
 	require.NoError(t, os.Mkdir(filepath.Join(repository, ".git"), 0o755))
 	change := NewChange([]programs.ChangedFile{
 		{Name: "m/kv/kv.go", Path: filepath.Join(repository, "kv", "kv.go"), After: []byte("1\n2\n3\n4\n5\n6\n")},
+		{Name: "m/kv/kv.pb.go", Path: "/kv.pb.go", After: []byte("package kv\nfunc f() { g() }\n")},
+		{Name: "m/kv/types.go", Path: "/types.go", After: []byte("package kv\ntype T int\n")},
 	})
-	require.Equal(t, map[string][]int{"kv/kv.go": {3, 6}}, change.Unexecuted(sum), "a part of line 3 has not run")
+	require.Equal(t, map[string]FileLines{"m/kv/kv.go": {Path: "kv/kv.go", Lines: []int{3, 6}}},
+		change.Unexecuted(sum), "a part of line 3 has not run")
+	require.Equal(t, []string{"/kv.pb.go"}, change.Uncounted(sum))
 	require.Empty(t, change.Unexecuted(sumOf(t, 1, 1, 1, 0)))
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
@@ -265,7 +266,9 @@ func (d *Dir) AddObstacle(o tracking.Obstacle) error { return d.add(entry{Obstac
 func (d *Dir) AddWarning(text string) error { return d.add(entry{Warning: text}) }
 
 // SetUnexecuted records the changed lines that no run of the job has executed.
-func (d *Dir) SetUnexecuted(lines map[string][]int) error { return d.add(entry{Unexecuted: lines}) }
+func (d *Dir) SetUnexecuted(lines map[string]coverage.FileLines) error {
+	return d.add(entry{Unexecuted: lines})
+}
 
 // addAttempt numbers and records an attempt.
 func (d *Dir) addAttempt(a Attempt) (Attempt, error) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -36,13 +37,13 @@ type entry struct {
 	Job  int   `json:"job,omitempty"`
 	Plan *Plan `json:"plan,omitempty"`
 	// Attempt replaces the one with its number, if there is one.
-	Attempt    *Attempt           `json:"attempt,omitempty"`
-	Remark     *Remark            `json:"remark,omitempty"`
-	Obstacle   *tracking.Obstacle `json:"obstacle,omitempty"`
-	Unexecuted map[string][]int   `json:"unexecuted,omitzero"`
-	State      State              `json:"state,omitempty"`
-	Failure    string             `json:"failure,omitempty"`
-	Took       time.Duration      `json:"took_ns,omitempty"`
+	Attempt    *Attempt                      `json:"attempt,omitempty"`
+	Remark     *Remark                       `json:"remark,omitempty"`
+	Obstacle   *tracking.Obstacle            `json:"obstacle,omitempty"`
+	Unexecuted map[string]coverage.FileLines `json:"unexecuted,omitzero"`
+	State      State                         `json:"state,omitempty"`
+	Failure    string                        `json:"failure,omitempty"`
+	Took       time.Duration                 `json:"took_ns,omitempty"`
 }
 
 // encode writes the whole record.

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -49,8 +50,9 @@ type Job struct {
 	Attempts  []Attempt
 	Remarks   []Remark
 	Obstacles []tracking.Obstacle
-	// Unexecuted has, by file, the changed lines that its runs did not execute. It is nil if that is not known.
-	Unexecuted map[string][]int
+	// Unexecuted has the changed lines that its runs did not execute, by the name of their file in a profile. It is nil
+	// if that is not known.
+	Unexecuted map[string]coverage.FileLines
 	State      State
 	Took       time.Duration
 	// Failure is the error that ended it, if its state is [Aborted].

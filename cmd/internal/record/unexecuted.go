@@ -17,10 +17,11 @@ func unexecutedBy(jobs []Job) (all []reports.Lines) {
 		return nil
 	}
 	last := jobs[len(jobs)-1]
-	for _, file := range slices.Sorted(maps.Keys(last.Unexecuted)) {
-		for _, line := range last.Unexecuted[file] {
+	for _, name := range slices.Sorted(maps.Keys(last.Unexecuted)) {
+		file := last.Unexecuted[name].Path
+		for _, line := range last.Unexecuted[name].Lines {
 			executed := slices.ContainsFunc(jobs, func(j Job) bool {
-				return j.Tested.Conflict(last.Tested) == nil && !slices.Contains(j.Unexecuted[file], line)
+				return j.Tested.Conflict(last.Tested) == nil && !slices.Contains(j.Unexecuted[name].Lines, line)
 			})
 			switch n := len(all); {
 			case executed:

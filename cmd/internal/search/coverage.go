@@ -49,6 +49,11 @@ func (s *state) compareCoverage() error {
 	case s.coverage.Empty():
 		return s.dir.AddWarning("no run of this search has counted its blocks, so the changed code may not have run")
 	}
+	for _, path := range s.Base.Change.Uncounted(s.coverage) {
+		if err := s.dir.AddWarning(path + " has changed, but has no counters, so its code may not have run"); err != nil {
+			return err
+		}
+	}
 	return s.dir.SetUnexecuted(s.Base.Change.Unexecuted(s.coverage))
 }
 

@@ -39,20 +39,21 @@ func (s countingSystem) Run(ctx context.Context, dir string, args []string) (chi
 }
 
 // ofChange returns a search of two runs, with a base that lacks all four lines.
-func ofChange(out string) Search {
+func ofChange(out, path string) Search {
 	s := withBase(scripted(out, "valid", "valid"), nil)
-	s.Base.Change = coverage.NewChange([]programs.ChangedFile{{Name: "m/kv.go", Path: "/src/kv.go", After: []byte("a\nb\nc\nd\n")}})
+	s.Base.Change = coverage.NewChange([]programs.ChangedFile{{Name: "m/kv.go", Path: path, After: []byte("a\nb\nc\nd\n")}})
 	return s
 }
 
 func TestShardsSayWhatNoneOfThemRan(t *testing.T) {
 	var dirs []string
 	for shard, passes := range [][]uint32{{1, 0, 0, 0}, {2, 5, 0, 0}} {
-		s := ofChange(t.TempDir())
+		path := []string{"/other/kv.go", "/src/kv.go"}[shard]
+		s := ofChange(t.TempDir(), path)
 		s.System = countingSystem{s.System, passes}
 		s.Shard = shard + 1
 		s.Shards = 2
-		require.Equal(t, []reports.Lines{{File: "/src/kv.go", First: shard + 2, Last: 4}}, finish(t, s).Unexecuted)
+		require.Equal(t, []reports.Lines{{File: path, First: shard + 2, Last: 4}}, finish(t, s).Unexecuted)
 		dirs = append(dirs, s.Out)
 	}
 
@@ -67,14 +68,14 @@ func TestShardsSayWhatNoneOfThemRan(t *testing.T) {
 	require.Contains(t, page, "<li>kv.c</li>")
 	require.NotContains(t, page, "<li>kv.b</li>")
 
-	require.NoError(t, os.WriteFile(filepath.Join(dirs[1], failpoint.ProfileFile), []byte("{"), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(dirs[1], failpoint.ProfileFile), []byte("{}"), 0o644))
 	require.Contains(t, merge(t, t.TempDir(), dirs...).Warnings[0], "the merged coverage lacks "+dirs[1])
 }
 
 func TestCoverageIsOfOneSearchAndTheLedgerOfAll(t *testing.T) {
 	out := t.TempDir()
 	for _, passes := range [][]uint32{{1, 1, 1, 1}, {1, 0, 1, 1}} {
-		s := ofChange(out)
+		s := ofChange(out, "/kv.go")
 		s.System = countingSystem{s.System, passes}
 		require.Len(t, finish(t, s).Unexecuted, 1-int(passes[1]))
 	}
@@ -82,11 +83,11 @@ func TestCoverageIsOfOneSearchAndTheLedgerOfAll(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, map[string]uint64{"kv.a~block.1": 4, "kv.b~block.1": 2, "kv.c~block.1": 4, "kv.d~block.1": 4}, l.Blocks)
 
-	uncounted := finish(t, ofChange(out))
+	uncounted := finish(t, ofChange(out, "/kv.go"))
 	require.Equal(t, []string{"no run of this search has counted its blocks, so the changed code may not have run"}, uncounted.Warnings)
 	require.NoFileExists(t, filepath.Join(out, coverage.File))
 
 	require.NoError(t, os.WriteFile(filepath.Join(out, coverage.File), []byte("of go test"), 0o644))
-	finish(t, ofChange(out))
+	finish(t, ofChange(out, "/kv.go"))
 	require.Equal(t, "of go test", read(t, out, coverage.File))
 }

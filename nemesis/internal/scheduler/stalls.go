@@ -93,8 +93,8 @@ func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []i
 			continue
 		}
 		if _, planned := s.ends[f.ID]; !planned {
-			// Most races are lost within a heartbeat, but some need an election or a timeout to pass.
-			length := time.Duration(random.LogUniform(r, 0.5, 4) * float64(electionTimeout(v)))
+			// Other faults hold goroutines briefly. This one lets a timeout or an election pass.
+			length := time.Duration(random.LogUniform(r, 1, 4) * float64(electionTimeout(v)))
 			length = min(max(length, minHold), longestStall)
 			s.ends[f.ID] = f.Since + length
 			s.spent += length
@@ -140,6 +140,9 @@ func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
 	}
 }
 
+// besideAim stands for the target selector of a fault beside a stall. A reproducer lets such a fault wait for the stall.
+const besideAim = "beside-stall"
+
 // A besideStall crashes a member or deposes the leader while a stall lasts.
 type besideStall struct {
 	*play
@@ -152,7 +155,11 @@ func (b *besideStall) next(r *rand.Rand, v fault.View) (m fault.Move, over bool)
 	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
 		return slices.Contains(b.foreign, f.ID)
 	})
-	return b.play.next(r, v)
+	m, over = b.play.next(r, v)
+	if m.Start != nil {
+		m.Start.Aim = besideAim
+	}
+	return m, over
 }
 
 // holds reports whether a stall must go on. It ends before the faults are healed, because those may wait for it.
@@ -177,9 +184,9 @@ func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Faul
 			Draw    uint32  `json:"draw"`
 			Density float64 `json:"density"`
 			Outside string  `json:"outside,omitempty"`
-		}{Draw: r.Uint32(), Density: random.LogUniform(r, 0.002, 0.03)}
+		}{Draw: r.Uint32(), Density: random.LogUniform(r, 0.004, 0.05)}
 		if share > stalledShare {
-			settings.Density /= 10
+			settings.Density /= 5
 		}
 		if slices.Contains(v.Avoid, target.StalledGoroutines) {
 			settings.Outside = raftPackage
