@@ -209,8 +209,8 @@ func (f *listFlags) printOverview(p console.Printer) error {
 	}
 	p.Table(rows)
 	fmt.Fprintln(p)
-	p.Linef("A target is a system under test, a fleet is where its nodes run, a workload is what clients do, and a " +
-		"nemesis injects faults. 'sunder list PART' describes one part, as in 'sunder list nemeses'.")
+	p.Linef("A target is a system under test, a fleet runs its nodes, a workload is what clients do, and a " +
+		"nemesis injects faults. 'sunder list PART' has details.")
 	return nil
 }
 
