@@ -93,6 +93,20 @@ func (c *blockChooser) newProgram(profile failpoint.Profile, points []failpoint.
 	return p, nil
 }
 
+// repeatWeight lowers the weights of a function's blocks with each stall in it. A loop that only this run's settings
+// turn on is rare in the ledger, and would otherwise get most of the run's stalls.
+const repeatWeight = 0.25
+
+// noteStall records that a goroutine was held at a block.
+func (p *programBlocks) noteStall(block int) {
+	p.untried = slices.DeleteFunc(p.untried, func(other int) bool { return other == block })
+	for i, b := range p.blocks {
+		if b.Function == p.blocks[block].Function {
+			p.weights[i] *= repeatWeight
+		}
+	}
+}
+
 const (
 	// busyPasses is the mean number of passes of a process above which a block is not rare. Failpoints cover such code.
 	busyPasses = 32

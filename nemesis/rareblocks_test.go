@@ -72,3 +72,13 @@ func TestANamedBlockIsTheOnlyOne(t *testing.T) {
 	_, err := c.choose(c.programs["p"], stallSettings{Block: "kv.put~block.2", Density: 1})
 	require.ErrorIs(t, err, errNoStatement, "a stall elsewhere would make a live bug look fixed")
 }
+
+func TestAStallMakesItsFunctionLessLikely(t *testing.T) {
+	c := &blockChooser{programs: map[string]*programBlocks{}, changed: map[string][]int{"core/kv.go": {12}}}
+	program, err := c.read(t.Context(), "n1", counted{255, 0, 0, 0, 0})
+	require.NoError(t, err)
+	require.Equal(t, []float64{1, mostChance}, program.chances(1)[1:3])
+
+	program.noteStall(1)
+	require.Equal(t, []float64{mostChance * repeatWeight, mostChance}, program.chances(1)[1:3])
+}

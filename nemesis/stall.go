@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strconv"
 	"time"
 
@@ -144,6 +143,6 @@ func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) 
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	program.untried = slices.DeleteFunc(program.untried, func(other int) bool { return other == i })
+	program.noteStall(i)
 	return program.blocks[i], nil
 }

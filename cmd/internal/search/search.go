@@ -116,6 +116,8 @@ type state struct {
 	// earlierRuns counts the runs of earlier searches. begun and ended count those of this one, and lastKept is the
 	// highest number of an attempt whose directory it has kept.
 	earlierRuns, begun, ended, lastKept int
+	// turnsTaken counts the runs that have used a turn of the nemesis.
+	turnsTaken int
 	// seen has the signatures of the runs that this search has kept, and examples counts its inconclusive runs.
 	seen     map[string]bool
 	examples map[checking.Reason]int

@@ -55,7 +55,7 @@ func (s *sizes) next(all []candidate) []candidate {
 // this to chance would often miss a whole kind of scenario. Shards begin at different turns.
 func (s *state) seedInTurn() uint64 {
 	const turns = nemesis.SearchTurns
-	turn := (s.Seed%turns + uint64(s.Shard+s.earlierRuns+s.begun)) % turns
+	turn := (s.Seed%turns + uint64(s.Shard+s.earlierRuns+s.turnsTaken)) % turns
 	return s.rand.Uint64N(math.MaxUint32/turns)*turns + turn
 }
 
@@ -80,5 +80,8 @@ func (s *state) nextSeed(race bool) (uint64, error) {
 	best := slices.MaxFunc(due[:min(candidates, len(due))], func(a, b candidate) int {
 		return cmp.Compare(s.merit(a), s.merit(b))
 	})
+	if best.size() != "1" { // a single member cannot play most scenarios, so the next run has the same turn
+		s.turnsTaken++
+	}
 	return best.seed, nil
 }

@@ -31,6 +31,29 @@ func TestEachSizeGetsItsShare(t *testing.T) {
 	}
 }
 
+func TestASingleMemberLeavesItsTurnToTheNextRun(t *testing.T) {
+	s := scripted(t.TempDir(), repeat("valid", 10)...)
+	s.Seed = 0
+	seedOf := func(arg string) (seed uint64) {
+		_, err := fmt.Sscanf(arg, "--seed=%d", &seed)
+		require.NoError(t, err)
+		return seed
+	}
+	sizes := []string{"1", "3"}
+	s.Settings = func(args []string) (map[string]string, error) {
+		return map[string]string{"nodes": sizes[seedOf(args[len(args)-1])%2]}, nil
+	}
+	finish(t, s)
+
+	var turns []uint64
+	for _, call := range calls(s) {
+		if seed := seedOf(call); sizes[seed%2] != "1" {
+			turns = append(turns, seed%nemesis.SearchTurns)
+		}
+	}
+	require.Equal(t, []uint64{0, 1, 2, 3}, turns[:4])
+}
+
 func TestRunsTakeTheTurnsOfTheNemesis(t *testing.T) {
 	for name, test := range map[string]struct {
 		shard, earlierRuns int

@@ -52,9 +52,12 @@ const (
 	onlyWatches               // likewise, except for their watches
 	powerOff                  // like crash, but a power failure wherever that is possible
 	slowClock                 // make their timeouts several times as long
-	refuse                    // like cutAway, but the links refuse connections
+	refuse                    // like cutAway, but the links refuse connections wherever that is possible
 	backlog                   // send them hundreds of requests at once
 )
+
+// refusedOneIn is how many cuts a search has for each that refuses connections.
+const refusedOneIn = 4
 
 // fault returns the fault that applies the action to nodes, or nil if it would hit none.
 func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *fault.Fault {
@@ -67,6 +70,15 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 	if len(nodes) == 0 {
 		return nil
 	}
+	// A short cut loses no message: TCP sends it again at the heal, even for a process that has been killed since. Only a
+	// refusal makes sure that a member misses something, so a search has both kinds.
+	switch canRefuse := c.supports(v, "refuse"); {
+	case a == refuse && !canRefuse:
+		a = cutAway
+	case a == cutAway && canRefuse && r.IntN(refusedOneIn) == 0:
+		a = refuse
+	}
+
 	others := selector.Without(selector.Servers(v), nodes) // a leader may hold its lease in the nodes of a role
 	links := slices.DeleteFunc(selector.Between(nodes, others), func(l node.Link) bool {
 		return a != cutAway && slices.Contains(nodes, l.From) != (a == mute || a == lagOut)

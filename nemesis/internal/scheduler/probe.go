@@ -123,13 +123,22 @@ func healWhere(matches func(fault.Active) bool) step {
 
 // splitVote removes the leader, and holds the messages of the others until all of them are candidates. They must then
 // break the tie without it. Idle clients keep their logs equal, so that each of them can win (Raft §5.2).
-func splitVote(r *rand.Rand) []step {
+func splitVote(r *rand.Rand) []step { return append(campaignTogether(r), keepMinority(false)) }
+
+// slowSplitVote is splitVote on slow links. With pre-votes, the real election begins only after the hold, and on fast
+// links the first member would win it before the second has begun.
+func slowSplitVote(r *rand.Rand) []step {
 	return slices.Concat(
-		maybe(r, begin(idle, all), awaitEffect, sleep(r, 0.3, 1)),
-		[]step{
-			begin(random.OneOf(r, kill, cutAway), leadersSide), begin(holdAll, followers), wait(r, 2, 5),
-			heal(idle, all), heal(holdAll, followers), keepMinority(false),
-		},
+		[]step{begin(slowDown, everyLink), awaitEffect},
+		campaignTogether(r),
+		[]step{wait(r, 1, 2), keepMinority(false)},
+	)
+}
+
+func campaignTogether(r *rand.Rand) []step {
+	return append(maybe(r, begin(idle, all), awaitEffect, sleep(r, 0.3, 1)),
+		begin(random.OneOf(r, kill, cutAway), leadersSide), begin(holdAll, followers), wait(r, 2, 5),
+		heal(idle, all), heal(holdAll, followers),
 	)
 }
 
@@ -140,13 +149,13 @@ func unevenTerms(r *rand.Rand) []step {
 		return p.awaitCount(v, fault.Trigger{Event: fault.LeaderElected}, 2*patience)
 	}
 	steps := []step{
-		begin(cutAway, laggards), awaitEffect, awaitWrite, wait(r, 0.3, 1), begin(slowDown, everyLink), awaitEffect,
-		begin(cutAway, pivot), begin(kill, leadersSide), heal(cutAway, laggards),
+		begin(slowDown, everyLink), awaitEffect, begin(refuse, laggards), awaitEffect, awaitWrite, wait(r, 1, 2),
+		begin(refuse, pivot), begin(kill, leadersSide), heal(refuse, laggards),
 	}
 	for range 2 + r.IntN(2) {
 		steps = append(steps, heal(kill, leadersSide), elected, begin(kill, leadersSide))
 	}
-	return append(steps, heal(cutAway, pivot), keepMinority(false))
+	return append(steps, heal(refuse, pivot), keepMinority(false))
 }
 
 // majorityCandidates returns the scenarios that make it hard for a bare majority to elect a leader. A search gives them
@@ -156,11 +165,13 @@ func majorityCandidates(c Catalogue, v fault.View, search bool) (parts []candida
 		return nil
 	}
 	weight := 2.0
+	split := splitVote
 	if search {
 		weight = 8
+		split = slowSplitVote
 	}
 	if c.supports(v, "hold") {
-		parts = append(parts, candidate{scenario: splitVote, weight: weight, whole: true})
+		parts = append(parts, candidate{scenario: split, weight: weight, whole: true})
 	}
 	if search && c.supports(v, "kill") && c.supports(v, "delay") {
 		parts = append(parts, candidate{scenario: unevenTerms, weight: weight, whole: true})

@@ -32,6 +32,8 @@ type candidate struct {
 	crashes bool
 	// whole says that it must not be cut short, because it has faults whose heal needs certain members.
 	whole bool
+	// scarce says that few of a search's clusters allow it.
+	scarce bool
 }
 
 // candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time. With
@@ -135,7 +137,7 @@ func shortTerms(r *rand.Rand) []step {
 // bareMajority lets a minimal majority commit, then switches to a majority that overlaps it as little as possible. Only
 // the nodes in the overlap have the committed entries (Raft §5.4.1).
 func bareMajority(r *rand.Rand) []step {
-	away := random.OneOf(r, cutAway, crash)
+	away := random.OneOf(r, refuse, crash)
 	return []step{
 		begin(away, laggards), awaitWrite, wait(r, 0.5, 2),
 		begin(crash, pivot), begin(random.OneOf(r, cutAway, crash), leadersSide),

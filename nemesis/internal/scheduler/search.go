@@ -9,8 +9,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// search opens a run with the scenarios that put two leaders in office, and gives the rest to one focus. Each scenario
-// or overlap takes seconds, so a run that alternated would finish few.
+// search opens most runs with the scenarios that put two leaders in office, and gives the rest to one focus. Each
+// scenario or overlap takes seconds, so a run that alternated would finish few.
 type search struct {
 	Catalogue
 	opening bool
@@ -62,17 +62,17 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	return s.chosen.Next(r, v)
 }
 
-// allowsStalls reports whether a stall would spoil nothing: neither the measurement of a failover, nor a hang or a
-// leader that the checkers have yet to see.
+// allowsStalls reports whether a stall would spoil nothing: neither the measurement of a failover, nor a hang that the
+// checkers have yet to see.
 func (s *search) allowsStalls(v fault.View) bool {
 	measured := s.chosen != nil && (!v.Adapt || v.Timing != nil || s.chosen.failover.done)
-	return measured && !s.leftAlone && !s.keepsLeader
+	return measured && !s.leftAlone
 }
 
 // open begins the run.
 func (s *search) open(r *rand.Rand, v fault.View) {
 	s.chosen = &adaptive{Catalogue: s.Catalogue}
-	s.opening = hasKnownQuorum(v)
+	s.opening = hasKnownQuorum(v) && rotation[v.Seed%Turns] != onRareScenarios // those need the whole run
 	if s.opening {
 		s.chosen.inner = only(s.Catalogue, r, v, rivalCandidates(s.Catalogue, v))
 	} else {
@@ -85,8 +85,8 @@ func hasKnownQuorum(v fault.View) bool {
 	return v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt
 }
 
-// pursue returns the scheduler for the run's focus. If the cluster does not allow mishaps, it gets overlaps. Anything
-// else that it does not allow is replaced by all scenarios.
+// pursue returns the scheduler for the run's focus. Overlaps replace mishaps that the cluster does not allow, and the
+// rare scenarios of a single member. Anything else that it does not allow is replaced by all scenarios.
 func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	focus := rotation[v.Seed%Turns]
 	if focus == onMishaps && hasKnownQuorum(v) {
@@ -94,7 +94,7 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 		return only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
 	}
 
-	wantsOverlaps := focus == onOverlaps || focus == onMishaps
+	wantsOverlaps := focus == onOverlaps || focus == onMishaps || focus == onRareScenarios && alone(v)
 	if wantsOverlaps && (len(v.Nodes) >= minNodes || alone(v)) {
 		if o := newOverlaps(s.withExplicit(), v); o != nil {
 			return &overlapping{Catalogue: s.withExplicit(), overlaps: o}
@@ -109,6 +109,19 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 func only(c Catalogue, r *rand.Rand, v fault.View, scenarios []candidate) *watch {
 	shuffle(r, v, scenarios)
 	return &watch{swarm: newSwarm(c), search: true, onlyRare: true, candidates: scenarios}
+}
+
+// putHalfFirst moves every second of some shuffled scenarios to the front. A run has time for about half of the rare
+// ones, so the two turns for them begin with different halves. Left to chance, a short search would miss a quarter.
+func putHalfFirst(v fault.View, scenarios []candidate) {
+	const headStart = 1000
+	isFirstTurn := int(v.Seed%Turns) == slices.Index(rotation[:], onRareScenarios)
+	for i, c := range scenarios {
+		inFirstHalf := i%2 == 0
+		if inFirstHalf == isFirstTurn || c.scarce {
+			scenarios[i].spent /= headStart
+		}
+	}
 }
 
 // stuck reports whether a cluster without faults has stopped accepting writes. It is then left alone, if need be until

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -41,7 +42,7 @@ func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
 		"probed":           {probed, map[focus]int{onOverlaps: 2, onMishaps: 2, onRareScenarios: 2, onEverything: 1}},
 		"not probed":       {searchView(3), map[focus]int{onOverlaps: 4, onRareScenarios: 2, onEverything: 1}},
 		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 4, onRareScenarios: 2, onEverything: 1}},
-		"one member":       {searchView(1), map[focus]int{onOverlaps: 4, onEverything: 3}},
+		"one member":       {searchView(1), map[focus]int{onOverlaps: 6, onEverything: 1}},
 		"no capabilities":  {fault.View{Nodes: probed.Nodes}, map[focus]int{onEverything: 7}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,6 +55,62 @@ func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
 				}
 				require.Equal(t, test.want, got, "from seed %d on", first)
 			}
+		})
+	}
+}
+
+func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
+	for _, nodes := range []int{3, 5} {
+		v := searchView(nodes)
+		v.MajorityServes = true
+		rare := rareCandidates(builtIn(), v)
+		for round := range uint64(20) {
+			plays := make([]int, len(rare))
+			for turn, focus := range rotation {
+				if focus != onRareScenarios {
+					continue
+				}
+				v.Seed = round*Turns + uint64(turn)
+				r := rand.New(rand.NewPCG(v.Seed, 1))
+				s := &search{Catalogue: builtIn()}
+				s.open(r, v)
+				w := s.chosen.inner.(*watch)
+				for range len(rare)/2 + 2 {
+					w.nextScenario(r, v).spent += time.Hour
+				}
+				for i, c := range w.candidates {
+					plays[i] += int(c.spent / time.Hour)
+				}
+			}
+			for i, c := range rare {
+				require.Positive(t, plays[i], "scenario %d on %d nodes", i, nodes)
+				require.True(t, !c.scarce || plays[i] == 2, "the other turn may have a smaller cluster")
+			}
+		}
+	}
+}
+
+func TestOnlyTheCutsOfASearchRefuseConnections(t *testing.T) {
+	for name, test := range map[string]struct {
+		catalogue Catalogue
+		action    action
+		want      []string
+	}{
+		"a cut in a default run":     {builtIn(), cutAway, []string{"hold", "partition"}},
+		"a refusal in a default run": {builtIn(), refuse, []string{"hold", "partition"}},
+		"a cut in a search":          {builtIn().withExplicit(), cutAway, []string{"hold", "partition", "refuse"}},
+		"a refusal in a search":      {builtIn().withExplicit(), refuse, []string{"refuse"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := rand.New(rand.NewPCG(1, 1))
+			var families []string
+			for range 50 {
+				f := test.action.fault(test.catalogue, r, searchView(3), []string{"n2"})
+				require.Len(t, f.Deeds[0].Links, 4)
+				families = append(families, f.Family)
+			}
+			slices.Sort(families)
+			require.Equal(t, test.want, slices.Compact(families))
 		})
 	}
 }

@@ -61,9 +61,9 @@ func frozenLeader(r *rand.Rand) (steps []step) {
 // §5.4.2, Figure 8). Until then, the successor can confirm its leadership, but does not know what is committed (§8).
 func hiddenCommit(r *rand.Rand) []step {
 	return []step{
-		begin(cutAway, laggards), awaitLag(laggards), begin(slowSyncs, inStep), awaitEffect,
+		begin(refuse, laggards), awaitLag(laggards), begin(slowSyncs, inStep), awaitEffect,
 		begin(largeEntry, oldLeader), sleep(r, 0.2, 0.4), begin(mute, oldLeader), heal(slowSyncs, inStep),
-		begin(slowDown, everyLink), heal(cutAway, laggards), awaitElection, awaitWrite,
+		begin(slowDown, everyLink), heal(refuse, laggards), awaitElection, awaitWrite,
 	}
 }
 

@@ -114,7 +114,7 @@ func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []i
 func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
 	// An overlap must not be kept waiting: its goroutine would resume before a crash that is meant to come first.
 	busy := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing || f.Fault.Family == "freeze" })
-	if s.beside != nil || s.probe != nil || busy || r.IntN(besideOneIn) > 0 {
+	if s.beside != nil || s.probe != nil || s.inner.keepsLeader || busy || r.IntN(besideOneIn) > 0 {
 		return
 	}
 	p := &play{
@@ -168,14 +168,15 @@ func (b *besideStall) holds(stall int) bool { return b != nil && b.stall == stal
 // arm returns a stall for a member in which none waits, or nil.
 func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Fault {
 	share := s.spent.Seconds() / max(v.Elapsed, time.Second).Seconds()
-	if !s.wanted(v) || share > 2*stalledShare {
+	if share > 2*stalledShare {
 		return nil
 	}
 	for _, name := range v.Up {
 		// Each process runs its start once, so that code would otherwise get most of the stalls.
-		_, started := v.Statuses[name]
+		_, answers := v.Statuses[name]
+		starting := !answers && len(v.Statuses) > 0
 		waits := slices.ContainsFunc(own, func(f fault.Active) bool { return isWaiting(f) && f.Fault.Nodes[0] == name })
-		if waits || !started && len(v.Statuses) > 0 || v.Elapsed < s.armed[name]+rearmInterval {
+		if !s.wanted(v, name) || waits || starting || v.Elapsed < s.armed[name]+rearmInterval {
 			continue
 		}
 		s.armed[name] = v.Elapsed
@@ -200,9 +201,10 @@ func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Faul
 	return nil
 }
 
-// wanted reports whether stalls may begin now.
-func (s *stalls) wanted(v fault.View) bool {
-	return s.probe == nil && s.inner.allowsStalls(v) && s.inner.supports(v, "freeze")
+// wanted reports whether a stall may begin in a member now. One in a leader can depose it.
+func (s *stalls) wanted(v fault.View, member string) bool {
+	mustLead := s.inner.keepsLeader && slices.Contains(v.Leaders, member)
+	return !mustLead && s.probe == nil && s.inner.allowsStalls(v) && s.inner.supports(v, "freeze")
 }
 
 // searchMove returns the next move of the search, and withdraws the waiting stalls if they would disturb it.
@@ -221,7 +223,7 @@ func (s *stalls) searchMove(r *rand.Rand, v fault.View, own []fault.Active) (m f
 		}
 	}
 	for _, f := range own {
-		if isWaiting(f) && !s.wanted(v) {
+		if isWaiting(f) && !s.wanted(v, f.Fault.Nodes[0]) {
 			m.Heal = append(slices.Clip(m.Heal), f.ID)
 		}
 	}

@@ -17,7 +17,8 @@ import (
 // stalledRun is what a simulated run of a search has done.
 type stalledRun struct {
 	stalls, probes int
-	lastStall      time.Duration
+	lastStall      map[string]time.Duration // by member
+	lastBeside     time.Duration
 	stalled        time.Duration // the sum of the durations of the stalls
 	beside         map[string]bool
 }
@@ -25,7 +26,7 @@ type stalledRun struct {
 // runWithStalls plays a search in a cluster whose faults take effect at once, except that a stall needs catchAfter.
 func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalledRun {
 	const length = 2 * time.Minute
-	run := stalledRun{beside: map[string]bool{}}
+	run := stalledRun{lastStall: map[string]time.Duration{}, beside: map[string]bool{}}
 	s, r := Search(builtIn()).(*stalls), rand.New(rand.NewPCG(v.Seed, 1))
 	v.MajorityServes = true
 	v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}}
@@ -37,7 +38,7 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 				v.Standing[i].Changing = false
 				v.Standing[i].Since = v.Elapsed
 				run.stalls++
-				run.lastStall = v.Elapsed
+				run.lastStall[f.Fault.Nodes[0]] = v.Elapsed
 			}
 		}
 
@@ -65,6 +66,7 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 				require.Equal(t, len(v.Avoid) > 0, strings.Contains(string(m.Start.Deeds[0].With), `"outside":"raft"`))
 			} else if s.beside != nil {
 				run.beside[m.Start.Family] = true
+				run.lastBeside = v.Elapsed
 				if m.Start.Family == "move-leader" && len(v.Avoid) > 0 {
 					require.Empty(t, s.beside.foreign, "the receiver may be unable to answer")
 				}
@@ -98,5 +100,7 @@ func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {
 	v.Seed = seedFor(onMishaps)
 	run := runWithStalls(t, v, 200*time.Millisecond)
 	require.Positive(t, run.stalls)
-	require.Less(t, run.lastStall, time.Minute)
+	require.Less(t, run.lastStall["n1"], time.Minute)
+	require.Less(t, run.lastBeside, time.Minute)
+	require.Greater(t, run.lastStall["n2"], time.Minute, "a follower is stalled among mishaps too")
 }

@@ -30,9 +30,11 @@ func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
 	add(len(c.singleErrors(v)) > 0, 10, errorsAmidOperations)
 	add(replaces, 12, replacements)
 	add(replaces && cuts && c.supports(v, "delay"), 8, unheardPromotion)
-	add(replaces && cuts && large && c.supports(v, "pause"), 30, staleLeaderAndNewcomer) // few runs are large enough
 	add(c.supports(v, "refuse"), 10, refusedLinks)
 	add(cuts && c.supports(v, "backlog"), 10, longTail)
+	if replaces && cuts && large && c.supports(v, "pause") {
+		parts = append(parts, candidate{scenario: staleLeaderAndNewcomer, weight: 30, whole: true, scarce: true})
+	}
 	return parts
 }
 

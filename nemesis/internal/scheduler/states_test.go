@@ -157,7 +157,8 @@ func TestALeaderWithALongTailLeadsAgain(t *testing.T) {
 	for seed := range uint64(20) {
 		moves, _ := movesOf(t, longTail, seed, searchView(3))
 		backlog := slices.Index(moves, "backlog n1")
-		require.Contains(t, []string{"partition n1", "hold n1"}, moves[backlog-1], "it cannot commit the entries")
+		require.Contains(t, []string{"partition n1", "hold n1", "refuse n1"}, moves[backlog-1],
+			"it cannot commit the entries")
 		transfers[slices.Contains(moves[backlog:], "move-leader n2")]++
 	}
 	require.Len(t, transfers, 2, "with and without a successor")

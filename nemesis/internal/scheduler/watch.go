@@ -130,6 +130,9 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 			w.candidates = append(w.commonCandidates(v), w.candidates...)
 		}
 		shuffle(r, v, w.candidates)
+		if w.onlyRare {
+			putHalfFirst(v, w.candidates)
+		}
 	}
 	var next *candidate
 	for i, p := range w.candidates {
