@@ -46,6 +46,7 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started tim
 	about.OpTimeout = t.OpTimeout
 	about.MajorityServes = t.majorityServes()
 	about.Failovers = t.plannedFailovers()
+	about.FollowerCut = slices.Contains(about.Failovers, history.PlannedFailover{Kind: history.LeaderPartition})
 	about.RuledOut = slices.Concat(about.RuledOut, t.ruledOut())
 	if t.Speed > 1 {
 		about.Speed = t.Speed

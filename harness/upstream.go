@@ -61,10 +61,14 @@ func (t *Test) noteLibraries(bugs []history.KnownBug) {
 		if !ok || b.Library == "" {
 			continue
 		}
+		release := reporter.ReleaseOf(b.Library)
+		if release == "" && b.Ref != "" { // the target lists this bug, and cannot tell the release
+			continue
+		}
 		if t.About.Libraries == nil {
 			t.About.Libraries = map[string]string{}
 		}
-		t.About.Libraries[b.Library] = reporter.ReleaseOf(b.Library)
+		t.About.Libraries[b.Library] = release
 	}
 }
 

@@ -42,6 +42,8 @@ type register struct {
 	// checkers replace linear if the target promises less. There are then brief keys too.
 	checkers []string
 	brief    slots
+	// deleted has the keys that are deleted, if the target can do that.
+	deleted slots
 	// readsMore turns half of the other calls into reads.
 	readsMore bool
 }
@@ -54,6 +56,7 @@ var _ interface {
 	workload.OperationLister
 	workload.ReadBooster
 	workload.Relaxable
+	workload.TargetFitter
 	target.CheckerSelector
 } = (*register)(nil)
 
@@ -178,6 +181,9 @@ func (w *register) Operations() (all []workload.Operation) {
 	for _, f := range w.mix.names {
 		all = append(all, workload.Operation{F: f, ReadOnly: f == read})
 	}
+	if w.deletes() {
+		all = append(all, workload.Operation{F: remove})
+	}
 	return all
 }
 
@@ -261,8 +267,13 @@ func (w *register) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	if w.readsMore && r.IntN(2) == 0 {
 		f = read
 	}
+	if w.deletes() && r.IntN(deletedEvery) == 0 {
+		key, f = w.nextDeletable(r, t.Calls, now.mix.pick(r.IntN(now.mix.total())))
+	}
 	value := strconv.Itoa(uniqueValue(t))
 	switch f {
+	case remove:
+		return workload.Call{F: remove, Key: key}
 	case write:
 		return workload.Call{F: write, Key: key, Value: json.RawMessage(value)}
 	case cas:
@@ -312,6 +323,15 @@ func (w *register) ReadAll(calls int) []workload.Call {
 func (w *register) Final(calls int) []workload.Call {
 	return readsOf(slices.Concat(
 		w.hot.lastKeys(calls, finalKeys), w.cold.lastKeys(calls, finalColdKeys), w.brief.lastKeys(calls, finalBriefKeys),
+		w.deleted.lastKeys(calls, finalDeletedKeys),
+	))
+}
+
+// SampleReads returns reads of a few keys of each kind, half of them recent, for a member whose state may be new.
+func (w *register) SampleReads(calls int) []workload.Call {
+	const each = 64
+	return readsOf(slices.Concat(
+		w.hot.lastKeys(calls, each), w.cold.lastKeys(calls, each/2), w.deleted.lastKeys(calls, each),
 	))
 }
 
@@ -369,8 +389,12 @@ func (w *register) Invoke(
 			answer.Value, _ = recorded(refusal.Found) // omitted if it cannot be encoded
 		}
 		return answer, err
+	case remove:
+		if deleter, ok := c.(Deleter); ok {
+			return answer, deleter.Delete(ctx, call.Key)
+		}
 	}
-	return answer, fmt.Errorf("register has no operation %q: %w", call.F, target.ErrNotApplied) // nothing was sent
+	return answer, fmt.Errorf("the operation %q is not available: %w", call.F, target.ErrNotApplied) // nothing was sent
 }
 
 // recorded encodes a value for the history. Targets may return anything, so a value that is not a number becomes a

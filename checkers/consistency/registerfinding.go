@@ -164,6 +164,8 @@ func request(op history.Op) string {
 	switch op.Call.F {
 	case "write":
 		return "the write of " + formatValue(string(op.Call.Value))
+	case "delete":
+		return "the deletion"
 	case "cas":
 		old, value, _ := history.Pair(op.Call.Value)
 		return fmt.Sprintf("the compare-and-set from %s to %s", formatValue(string(old)), formatValue(string(value)))

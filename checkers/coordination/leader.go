@@ -45,8 +45,53 @@ func termChanged(statuses []history.Said[history.Status]) bool {
 	return len(terms) > 1
 }
 
+// check uses claims that the user has not described only where the logs allow it. Otherwise the statuses remain.
 func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 	notes := h.Notes()
+	if !notes.Test.Has(history.ImpliedClaims) {
+		return checkClaims(b, notes)
+	}
+	why := "a member runs several Raft groups, each with its own terms"
+	if !severalGroups(notes) {
+		if r := checkClaims(b, notes); r.Verdict != checking.Unknown {
+			return r
+		}
+		why = "the members' logs lack elections in the form of their Raft library"
+	}
+
+	withoutLogs := *notes
+	withoutLogs.Claims = nil
+	if r := checkClaims(b, &withoutLogs); r.Verdict != checking.Unknown {
+		return r
+	}
+	return checking.Uncheckedf("%s; describe the line of an election in the target file's field claim", why)
+}
+
+// severalGroups reports whether some process has started a second Raft group.
+func severalGroups(notes *history.Notes) bool {
+	firstRestart := history.Never
+	for _, f := range notes.Faults {
+		if len(f.Took.Killed)+len(f.Took.Stopped) > 0 {
+			firstRestart = min(firstRestart, f.Began)
+		}
+	}
+	for _, exit := range notes.Exits {
+		firstRestart = min(firstRestart, exit.At)
+	}
+
+	groups := map[string]int{}
+	for _, exit := range notes.EarlyExits {
+		groups[exit.Node]--
+	}
+	for _, told := range notes.Told {
+		if told.What.What == history.ToldStarted && told.At < firstRestart {
+			groups[told.Node]++
+		}
+	}
+	return slices.ContainsFunc(notes.Test.Nodes, func(node string) bool { return groups[node] > 1 })
+}
+
+func checkClaims(b *budget.Budget, notes *history.Notes) checking.Result {
 	terms := make(map[uint64][]Claim) // normally one claim per term
 	if said := len(notes.Claims) + len(notes.Statuses); b.Step(said) && b.Reserve(said*checkutil.NoteBytes) {
 		addClaims(terms, notes.Claims)

@@ -26,7 +26,9 @@ func Checkers() map[string]checking.Entry {
 					{Signature: "wire/forgotten-entry", HiddenBy: []string{excuse.NoSync.Name}},
 					{Signature: "wire/forgotten-term", HiddenBy: []string{excuse.NoSync.Name}},
 					{Signature: "wire/double-vote", HiddenBy: []string{excuse.NoSync.Name}},
-					{Signature: "wire/missing-quorum", HiddenBy: []string{excuse.UnknownVoters.Name, excuse.OwnCluster.Name}},
+					{Signature: "wire/missing-quorum", HiddenBy: []string{
+						excuse.UnknownVoters.Name, excuse.JoiningVoters.Name, excuse.OwnCluster.Name,
+					}},
 				},
 			},
 		},

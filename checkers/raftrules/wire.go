@@ -42,7 +42,17 @@ type SentMessage struct {
 }
 
 func (c wire) Check(ctx context.Context, h *history.History) checking.Result {
-	return checkutil.Limited(ctx, c.Options, h, c.check)
+	return checkutil.Limited(ctx, c.Options, h, c.checkIfReadable)
+}
+
+// checkIfReadable does not hold it against a run if sunder has only assumed a transport, and cannot read the traffic.
+func (c wire) checkIfReadable(b *budget.Budget, h *history.History) checking.Result {
+	r := c.check(b, h)
+	if r.Verdict == checking.Unknown && h.Notes().Test.Has(history.ImpliedTransport) {
+		return partial(checking.Uncheckedf("the members may not use the transport of their library, which the target "+
+			"file's field raft can describe: %s", r.Why))
+	}
+	return r
 }
 
 func (wire) check(b *budget.Budget, h *history.History) checking.Result {
@@ -121,7 +131,10 @@ func (r *raftRules) coverage() string {
 	case !t.Syncs:
 		why += "; syncs were not checked, because the run has no simulated disks"
 	}
-	if r.excuses.Covers(excuse.UnknownVoters, excuse.AnyNode, history.Never, history.Never) {
+	atEnd := func(rule *excuse.Rule) bool {
+		return r.excuses.Covers(rule, excuse.AnyNode, history.Never, history.Never)
+	}
+	if atEnd(excuse.UnknownVoters) || atEnd(excuse.JoiningVoters) {
 		why += "; quorums were not checked, because the voters are not known"
 	}
 	if r.loss != nil {

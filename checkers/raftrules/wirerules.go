@@ -146,7 +146,8 @@ func (r *raftRules) keptState(a, b wireNote) bool {
 // disk may have formed a cluster of its own. has is the number that it has.
 func (r *raftRules) quorum(m wireNote, has int) int {
 	erased := func(node string) bool { return r.excuses.Excuses(m.Index, node, m.At, m.At, excuse.OwnCluster) }
-	if r.excuses.Excuses(m.Index, m.Node, min(m.What.Sent, m.At), m.At, excuse.UnknownVoters) || !r.tapComplete(m) ||
+	sent := min(m.What.Sent, m.At)
+	if r.excuses.Excuses(m.Index, m.Node, sent, m.At, excuse.UnknownVoters, excuse.JoiningVoters) || !r.tapComplete(m) ||
 		slices.ContainsFunc(r.notes.Test.Nodes, erased) {
 		return 0
 	}

@@ -60,6 +60,8 @@ const (
 const (
 	KV  Name = "kv"     // clients read and write keys
 	CAS Name = "kv.cas" // clients compare and set keys
+	// Delete means that clients delete keys, and implement workloads.Deleter.
+	Delete Name = "kv.delete"
 	// MVCC means that clients use a store with revisions: transactions, ranges, past reads and watches (package mvcc).
 	MVCC Name = "kv.mvcc"
 	// Txn means that clients run transactions that append to lists and read them, and TxnRegister that they run

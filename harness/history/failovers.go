@@ -79,6 +79,16 @@ func (n *Notes) failoverAttempts() (attempts []LeaderFailure) {
 	return attempts
 }
 
+// cutOffFollower reports whether a confirmed fault isolated one member that was not the last one seen to lead.
+func (n *Notes) cutOffFollower() bool {
+	sightings := n.leaderSightings()
+	return slices.ContainsFunc(n.Faults, func(f Fault) bool {
+		kind, node := f.singleFailure(n.MembersAt(f.Began))
+		next, _ := slices.BinarySearchFunc(sightings, f.Index, func(s Said[uint64], i int) int { return s.Index - i })
+		return f.Confirmed && kind == LeaderPartition && (next == 0 || sightings[next-1].Node != node)
+	})
+}
+
 // leaderSightings returns the terms in which nodes said that they led, in order, without those of deposed leaders.
 func (n *Notes) leaderSightings() (current []Said[uint64]) {
 	var all []Said[uint64]

@@ -45,7 +45,7 @@ func (n *Notes) Shortened() string {
 func (n *Notes) ranOutOfMemory() bool { return n.Machine != nil && n.Machine.MemoryLimit != 0 }
 
 // Omissions says what the run did not do and why, in one sentence each: the rest of a shortened load, the planned
-// failovers that were not completed, and the kinds of fault that were ruled out.
+// faults that were not completed, and the kinds of fault that were ruled out.
 func (n *Notes) Omissions() (sentences []string) {
 	if n.Test == nil {
 		return nil
@@ -63,6 +63,9 @@ func (n *Notes) Omissions() (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("No leader %s test: %s.", planned.Kind, n.whyOmitted(planned)))
 		}
 	}
+	if n.Test.FollowerCut && !n.cutOffFollower() {
+		sentences = append(sentences, "No follower partition test: "+n.whyOmitted(PlannedFailover{})+".")
+	}
 	for _, r := range n.Test.RuledOut {
 		sentences = append(sentences, r.String())
 	}
@@ -77,6 +80,8 @@ func (n *Notes) whyOmitted(planned PlannedFailover) string {
 		return planned.Obstacle
 	case failedFast || !finished || n.Shortened() != "":
 		return "the run ended early"
+	case planned.Kind == "":
+		return "the time ran out"
 	case hasKind(n.failoverAttempts(), planned.Kind):
 		return "it was tried, but no other member was elected in time"
 	}

@@ -87,6 +87,8 @@ type Test struct {
 	LongFaults bool `json:"long_faults,omitempty"`
 	// Failovers are the failures of the leader that the nemesis plans. In Go, see [Notes.LeaderFailures].
 	Failovers []PlannedFailover `json:"failovers,omitempty"`
+	// FollowerCut says that the nemesis also plans to cut off one follower while the others write.
+	FollowerCut bool `json:"follower_cut,omitempty"`
 	// RuledOut lists the kinds of fault that the fleet could not provide. In Go, see [Notes.Omissions].
 	RuledOut []RuledOut `json:"ruled_out,omitempty"`
 	// FailFast says that the first finding ends the load.
@@ -274,10 +276,10 @@ type LastCall struct {
 	Key string `json:"key"` // its key
 }
 
-// Told is a protocol step that a node logged. Coverage goals and explanations use it, but no verdict depends on it.
+// Told is a protocol step that a node logged. Coverage goals and explanations use it. It proves no violation.
 type Told struct {
-	// What is "pre-candidate", "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot" or
-	// "saved-snapshot". It is "bug-triggered" if a planted bug has changed a decision of the node.
+	// What is "pre-candidate", "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot",
+	// "saved-snapshot" or "started". It is "bug-triggered" if a planted bug has changed a decision of the node.
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
 	// For is the node that a vote is for; empty if the log line does not say.
@@ -303,6 +305,9 @@ const ToldSavedSnapshot = "saved-snapshot"
 // ToldPreCandidate is the value of [Told].What with which a node reports that it asks whether it could win an election.
 // That changes no term, but shows that the node runs.
 const ToldPreCandidate = "pre-candidate"
+
+// ToldStarted is the value of [Told].What with which a node reports that it has started a Raft group.
+const ToldStarted = "started"
 
 // The protocol steps that are values of [Told].What.
 const (

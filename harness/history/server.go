@@ -20,6 +20,12 @@ const (
 	CustomLimits Trait = "custom-limits"
 	// KnownSettings means that the target has seen all settings that decide AutoCompaction and CustomLimits.
 	KnownSettings Trait = "known-settings"
+	// ImpliedClaims means that claims are read as the server's Raft library logs them, which its logger may not allow.
+	// ImpliedTransport means that the tap expects that library's transport, which the server may have replaced.
+	ImpliedClaims    Trait = "implied-claims"
+	ImpliedTransport Trait = "implied-transport"
+	// JoinsAtLaunch means that the cluster may begin with fewer voters than it has nodes.
+	JoinsAtLaunch Trait = "joins-at-launch"
 )
 
 // Has reports whether some member of a run may have a trait. The test may be nil.

@@ -45,6 +45,7 @@
 //
 //	capability        interface of the client
 //	KV, CAS           workloads.KV
+//	Delete            workloads.Deleter
 //	Txn, TxnRegister  workloads.Transactor or workloads.TransactingClient, and maybe workloads.RegisterTransactingClient
 //	Bank              workloads.Banker
 //	Counter           workloads.Counter

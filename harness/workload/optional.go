@@ -95,7 +95,7 @@ type FallbackProvider interface {
 // one client type may serve targets with different capabilities.
 type TargetFitter interface {
 	// ForTarget returns the workload for the clients of one run, given the capabilities that the target declares. It
-	// must have the same operations and checkers.
+	// must have the same checkers, and at least the same operations.
 	ForTarget(can []capability.Name) Workload
 }
 

@@ -17,15 +17,12 @@ func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 		if b.Ref == regainedLeadership {
 			return planted || weak
 		}
-		return b.Ref == lateConfirmation && weak
+		return b.Ref == libraries.LateConfirmation && weak
 	})
 	return bugs, append([]string{t.version}, t.Others...)
 }
 
-const (
-	regainedLeadership = "consul/regained-leadership"
-	lateConfirmation   = "consul/late-confirmation"
-)
+const regainedLeadership = "consul/regained-leadership"
 
 // lastSeen is the newest release that has shown the bugs below.
 const lastSeen = "v1.22.7"
@@ -64,16 +61,4 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 		Ref: regainedLeadership, About: "a server that regains leadership can answer consistent reads from old state",
 		LastSeen: lastSeen, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
 	},
-	lateConfirmationAs("linear/stale-read"),
-	lateConfirmationAs("linear/reverted-value"),
 })
-
-// lateConfirmationAs returns the entry for one symptom of that bug. It has a signature of its own, so that a run which
-// avoids it still rules out other stale reads.
-func lateConfirmationAs(symptom string) target.UpstreamBug {
-	return target.UpstreamBug{
-		Ref: lateConfirmation, About: "an answer that is older than a consistent read can confirm a deposed leader",
-		LastSeen: lastSeen, Trigger: target.LateAnswers, When: precondition.LateAnswers,
-		Symptom: symptom, Signatures: []string{symptom + "/after-late-answers"},
-	}
-}

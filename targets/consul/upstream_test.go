@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/targets/internal/libraries"
 )
 
 // knownBugsOf returns the bugs that a run with some planted bugs and a consistency mode knows of.
@@ -41,7 +42,7 @@ func TestRegainedLeadershipIsOnlyNamed(t *testing.T) {
 
 // A run that avoids a bug rules out none of its signatures.
 func TestAvoidingLateConfirmationHidesNoOtherStaleRead(t *testing.T) {
-	entries := slices.DeleteFunc(knownBugsOf(t, Consistent), func(b target.UpstreamBug) bool { return b.Ref != lateConfirmation })
+	entries := slices.DeleteFunc(knownBugsOf(t, Consistent), func(b target.UpstreamBug) bool { return b.Ref != libraries.LateConfirmation })
 	require.Len(t, entries, 2)
 	for _, b := range entries {
 		require.Equal(t, target.LateAnswers, b.Trigger)
@@ -52,7 +53,7 @@ func TestAvoidingLateConfirmationHidesNoOtherStaleRead(t *testing.T) {
 
 func TestOtherStaleReadsAreNotRegainedLeadership(t *testing.T) {
 	others := slices.DeleteFunc(slices.Clone(knownBugsOf(t, Consistent)), explainsStaleReads)
-	ofWeakReads := slices.DeleteFunc(slices.Clone(others), func(b target.UpstreamBug) bool { return b.Ref == lateConfirmation })
+	ofWeakReads := slices.DeleteFunc(slices.Clone(others), func(b target.UpstreamBug) bool { return b.Ref == libraries.LateConfirmation })
 	require.Equal(t, ofWeakReads, knownBugsOf(t, Stale))
 	require.Equal(t, ofWeakReads, knownBugsOf(t, Default))
 	for _, planted := range Bugs() {

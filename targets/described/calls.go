@@ -22,17 +22,17 @@ func (d *Description) checkCalls() (field string, err error) {
 	if field, err := d.Driver.checkOperations(); err != nil {
 		return "driver." + field, err
 	}
-	byHTTP := d.Read.Method != "" || d.Write.Method != "" || d.CAS != nil
+	byHTTP := d.Read.Method != "" || d.Write.Method != "" || d.CAS != nil || d.Delete != nil
 	switch {
 	case d.Driver != nil && d.Maelstrom != "":
 		return "maelstrom", errors.New("a program for Maelstrom needs no driver")
 	case byHTTP && d.Driver.calls():
-		return "driver", errors.New("a driver cannot be combined with the fields read, write and cas, " +
-			"unless status is its only operation")
+		return "driver", errors.New("a driver cannot be combined with the fields read, write, cas and delete, " +
+			"unless its only operations are status, transfer, snapshot, add and remove")
 	case !byHTTP && d.Driver != nil && !d.Driver.calls():
-		return "driver.operations", errors.New("a driver that only has status needs the HTTP requests read and write")
+		return "driver.operations", errors.New("a driver that does not call for clients needs the HTTP requests read and write")
 	case byHTTP && d.Maelstrom != "":
-		return "maelstrom", errors.New("a program for Maelstrom cannot have the HTTP requests read, write and cas")
+		return "maelstrom", errors.New("a program for Maelstrom cannot have the HTTP requests read, write, cas and delete")
 	case !slices.Contains([]string{"", servesAll, servesLeader, servesByKey}, d.Serves):
 		return "serves", fmt.Errorf("%q is not one of %s, %s and %s", d.Serves, servesAll, servesLeader, servesByKey)
 	case d.Serves == servesByKey && (d.Status != nil || d.Claim != "" || d.Driver.understands(opStatus)):
@@ -52,7 +52,7 @@ func (d *Description) checkCalls() (field string, err error) {
 	return "", nil
 }
 
-// requests returns the HTTP requests, by field name.
+// requests returns the HTTP requests of clients, by field name.
 func (d *Description) requests() map[string]*Request {
 	if d.Driver.calls() {
 		return nil
@@ -60,6 +60,9 @@ func (d *Description) requests() map[string]*Request {
 	all := map[string]*Request{"read": &d.Read, "write": &d.Write}
 	if d.CAS != nil {
 		all["cas"] = d.CAS
+	}
+	if d.Delete != nil {
+		all[opDelete] = d.Delete
 	}
 	return all
 }
@@ -72,6 +75,9 @@ func (d *Description) clientCapabilities() (can []capability.Name) {
 	if !d.Driver.calls() {
 		if can = append(can, capability.KV); d.CAS != nil {
 			can = append(can, capability.CAS)
+		}
+		if d.Delete != nil {
+			can = append(can, capability.Delete)
 		}
 	}
 	for _, op := range driverOperations {

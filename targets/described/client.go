@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -47,7 +48,10 @@ func (c *Client) identify(call Call) Call {
 	return call
 }
 
-var _ workloads.KV = (*Client)(nil)
+var _ interface {
+	workloads.KV
+	workloads.Deleter
+} = (*Client)(nil)
 
 func newClient(d Description, addr string) *Client {
 	// One connection suffices, because a client makes one call at a time. Go's transport resends a request only if none
@@ -103,6 +107,26 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 		err = target.Refusal{Reason: history.Mismatch} // the description defines this response as a mismatch
 	}
 	return history.Stamp{}, err
+}
+
+// Delete removes a key.
+func (c *Client) Delete(ctx context.Context, key string) error {
+	if c.description.Delete == nil {
+		return fmt.Errorf("the description has no delete: %w", target.ErrNotApplied) // nothing was sent
+	}
+	_, _, err := c.call(ctx, c.description.Delete, c.identify(Call{Key: key}))
+	return err
+}
+
+// send makes one request that is not a client's, on its own connection. Its outcome must be ok.
+func (d *Description) send(ctx context.Context, r *Request, n node.Node, data any) error {
+	c := newClient(*d, n.Addr(portClient))
+	defer c.Close()
+	code, body, err := c.ask(ctx, *r, data)
+	if err == nil {
+		_, err = d.classify(r, data, code, body)
+	}
+	return err
 }
 
 // call sends one request and classifies the response.

@@ -88,8 +88,8 @@ type Description struct {
 	Serves string `yaml:"serves"`
 	// Headers are headers for every HTTP request, including those of Ready and Status. Their values can read Flags.
 	Headers map[string]string `yaml:"headers"`
-	// Driver is a program that calls members. It is an alternative to Read, Write and CAS, unless it only
-	// reports the status.
+	// Driver is a program that calls members. It is an alternative to Read, Write, CAS and Delete, unless it only
+	// reports the status or sends the requests of an operator.
 	Driver *Driver `yaml:"driver"`
 	// Maelstrom is "lin-kv", "txn-list-append" or "txn-rw-register", for a program written for that workload. It
 	// implies Volatile. See docs/your-system/target-files.md#maelstrom-programs.
@@ -100,16 +100,29 @@ type Description struct {
 	Write Request `yaml:"write"`
 	// CAS is the compare-and-set request, which sets a key only if it has an expected value. It is optional.
 	CAS *Request `yaml:"cas"`
+	// Delete is the request that removes a key. It must also succeed if the key is missing. With it, the workload
+	// "register" deletes keys, and some stay deleted until the final reads.
+	Delete *Request `yaml:"delete"`
+	// Transfer is the request that makes the leader hand over to the [Peer] of its templates. It needs a status. If the
+	// request names that member, each member leads in turn at the end of a run.
+	Transfer *Request `yaml:"transfer"`
+	// Snapshot is the request that makes a member take a snapshot. The [Peer] of its templates is that member.
+	Snapshot *Request `yaml:"snapshot"`
+	// Add and Remove are the requests that make the [Peer] of their templates a voter, and remove it. They are sent to
+	// one member after the other, and must succeed once the change is committed, even if an earlier request made it.
+	// See docs/your-system/target-files.md#more-requests.
+	Add    *Request `yaml:"add"`
+	Remove *Request `yaml:"remove"`
 	// Status says how to ask a member for the leader, so that faults can hit the leader.
 	Status *Status `yaml:"status"`
 	// Claim is a regular expression for the line that a member logs when it becomes leader, with one group for the
 	// term. sunder then checks that no term has two leaders. Unlike a status, which is polled, the log misses no
-	// election.
+	// election. A known Raft library implies it.
 	Claim string `yaml:"claim"`
 	// SingleLeader is true if two leaders at the same time are a violation, as in a system without terms. It needs a
 	// status.
 	SingleLeader bool `yaml:"single_leader"`
-	// Raft names the wire format of the members' consensus library, so that sunder can check their messages.
+	// Raft names the members' consensus library and its wire format, so that sunder can check their messages.
 	Raft *Raft `yaml:"raft"`
 	// LogKept is the largest number of entries that a member keeps in its log. Faults then make a member fall further
 	// behind, so that it needs a snapshot.
@@ -122,13 +135,15 @@ type Description struct {
 	// isolation level. See docs/your-system/target-files.md#promises.
 	Promise string `yaml:"promise"`
 	// Majority is true if any majority of the members must serve while the others are down or cut off. Runs then check
-	// that, and probe the members for each kind of call. It is the default if the file has Raft with "all_vote".
+	// that, and probe the members for each kind of call. It is the default if the file has Raft with "all_vote", or a
+	// known Raft library and Add.
 	Majority *bool `yaml:"majority"`
 
 	dir             string // the file's directory
 	flagsSet        bool   // Flags has the values of a run, and not only the defaults
 	claim, readyLog *regexp.Regexp
-	checkout        *programs.Checkout // the source from which the program of Build is made, once that is decided
+	library         target.RaftProtocol // stands for the Raft library that the file or go.mod names
+	checkout        *programs.Checkout  // the source from which the program of Build is made, once that is decided
 }
 
 // Status is an HTTP endpoint at which a member reports the leader in JSON. It needs "path", and "leader" or "role".
@@ -221,7 +236,8 @@ func Parse(path string, text []byte) (*Description, error) {
 	for _, check := range []func() (field string, err error){
 		d.checkNames, func() (string, error) { return d.findPrograms(dir) }, d.checkCalls, d.checkStart, d.checkRoles,
 		d.checkSetup, d.checkTemplates, d.bridge, d.checkRequests, d.checkStatus, d.checkExpressions,
-		d.checkPromise, d.checkMajority, d.checkRaft, d.checkDefaults, d.checkDump, d.checkFunctions,
+		d.checkOperatorRequests, d.checkPromise, d.checkMajority, d.findLibrary, d.checkDefaults, d.checkDump,
+		d.checkFunctions,
 	} {
 		if field, err := check(); err != nil {
 			return nil, doc.Wrap(field, err)
@@ -297,6 +313,12 @@ func (d *Description) checkTemplates() (field string, err error) {
 	requests := d.requests()
 	for _, name := range slices.Sorted(maps.Keys(requests)) {
 		if field, err := d.fillRequest(requests[name], Call{Key: "k", Value: "1", Old: "2"}); err != nil {
+			return name + "." + field, err
+		}
+	}
+	requests = d.operatorRequests()
+	for _, name := range slices.Sorted(maps.Keys(requests)) {
+		if field, err := d.fillRequest(requests[name], d.samplePeer(0, "127.0.0.1")); err != nil {
 			return name + "." + field, err
 		}
 	}

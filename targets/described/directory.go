@@ -16,6 +16,8 @@ type directory struct {
 	places map[string]node.Placement
 	owners map[string][]string // the members at each address, and at each host
 	leader string
+	// incarnations has those of the members that have been replaced.
+	incarnations map[string]int
 }
 
 // Placed implements [target.PlacementReceiver].
@@ -24,6 +26,7 @@ func (t *Target) Placed(members []node.Placement) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.places, d.owners, d.leader = map[string]node.Placement{}, map[string][]string{}, ""
+	d.incarnations = map[string]int{}
 	for _, place := range members {
 		d.places[place.Node] = place
 		for _, m := range place.Members {
@@ -42,6 +45,18 @@ func (d *directory) placement(node string) node.Placement {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.places[node]
+}
+
+func (d *directory) noteIncarnation(m node.Member) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.incarnations[m.Name] = m.Incarnation
+}
+
+func (d *directory) incarnation(node string) int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.incarnations[node]
 }
 
 // node returns the member that a status names by its node name, an address, a URL or a host of its own. The empty text

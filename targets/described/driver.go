@@ -20,8 +20,9 @@ type Driver struct {
 	Program string `yaml:"program"`
 	// Arguments are templates that can use [Door].
 	Arguments []string `yaml:"arguments"`
-	// Operations lists which of "read", "write", "cas", "txn", "set", "bank", "counter" and "status" the driver
-	// supports. The default is the first two. A driver that has only "status" works beside the HTTP requests.
+	// Operations lists which of "read", "write", "cas", "delete", "txn", "set", "bank", "counter", "status", "transfer",
+	// "snapshot", "add" and "remove" the driver supports. The default is the first two. A driver that has only the last
+	// five works beside the HTTP requests.
 	Operations []string `yaml:"operations"`
 }
 
@@ -30,6 +31,7 @@ const (
 	opRead   = "read"
 	opWrite  = "write"
 	opCAS    = "cas"
+	opDelete = "delete"
 	opStatus = "status"
 	opTxn    = "txn"
 	// Each of these stands for several calls.
@@ -53,11 +55,16 @@ var driverOperations = []struct {
 	{opRead, opWrite, []capability.Name{capability.KV}},
 	{opWrite, opRead, nil},
 	{opCAS, opRead, []capability.Name{capability.CAS}},
+	{opDelete, opRead, []capability.Name{capability.Delete}},
 	{opStatus, "", nil},
 	{opTxn, "", []capability.Name{capability.Txn, capability.TxnRegister}},
 	{opSet, "", []capability.Name{capability.Set}},
 	{opBank, "", []capability.Name{capability.Bank}},
 	{opCounter, "", []capability.Name{capability.Counter}},
+	{requestTransfer, "", nil},
+	{requestSnapshot, "", nil},
+	{requestAdd, "", nil},
+	{requestRemove, "", nil},
 }
 
 // checkOperations validates the operations of a driver, if there is one, and fills in their default.
@@ -87,9 +94,10 @@ func (d *Driver) checkOperations() (field string, err error) {
 	return "", nil
 }
 
-// calls reports whether clients call through the driver, which otherwise only reports the status.
+// calls reports whether clients call through the driver, which otherwise serves only sunder itself.
 func (d *Driver) calls() bool {
-	return d != nil && slices.ContainsFunc(d.Operations, func(op string) bool { return op != opStatus })
+	ofClients := func(op string) bool { return op != opStatus && operatorCalls[op] == "" }
+	return d != nil && slices.ContainsFunc(d.Operations, ofClients)
 }
 
 // Door is the data for the templates of a driver's arguments. It identifies the member to call.
@@ -121,8 +129,9 @@ func (d *Driver) understands(op string) bool { return d != nil && slices.Contain
 type driverCall struct {
 	// ID is the number of the call, from 1 in each process.
 	ID int `json:"id"`
-	// Op is "read", "write", "cas", "txn" or "status"; for a set, "add" or "elements"; for a bank, "open", "transfer"
-	// or "balances"; for a counter, "increment" or "count".
+	// Op is "read", "write", "cas", "delete", "txn" or "status"; for a set, "add" or "elements"; for a bank, "open",
+	// "transfer" or "balances"; for a counter, "increment" or "count". The requests of an operator are
+	// "transfer-leadership", "snapshot", "add-member" and "remove-member".
 	Op string `json:"op"`
 	// Key names the register, set, bank or counter.
 	Key string `json:"key,omitempty"`
@@ -142,8 +151,18 @@ type driverCall struct {
 	To   *int `json:"to,omitempty"`
 	// Amount is the amount of a "transfer" or "increment", or the first balance of each account for "open".
 	Amount *int64 `json:"amount,omitempty"`
+	// Member is the member that a request of an operator is about, such as
+	// `{"node": "n2", "number": 2, "incarnation": 0, "addresses": {"peer": "10.0.0.2:7000"}}`; see [Peer].
+	Member *driverMember `json:"member,omitempty"`
 	// TimeoutMS is the time that the driver has to reply, in milliseconds. A driver that takes longer is restarted.
 	TimeoutMS int64 `json:"timeout_ms,omitempty"`
+}
+
+type driverMember struct {
+	Node        string            `json:"node"`
+	Number      int               `json:"number"`
+	Incarnation int               `json:"incarnation"`
+	Addrs       map[string]string `json:"addresses"`
 }
 
 // A driverReply is one line of a driver's output.

@@ -15,6 +15,7 @@ import (
 var _ interface {
 	workloads.Banker
 	workloads.Counter
+	workloads.Deleter
 	workloads.KV
 	workloads.RegisterTransactingClient
 	workloads.SetClient
@@ -60,6 +61,10 @@ func (p *driverProcess) Write(ctx context.Context, key, value string) (history.S
 
 func (p *driverProcess) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	return history.Stamp{}, p.perform(ctx, opCAS, driverCall{Op: opCAS, Key: key, Value: &value, Old: &old}, nil)
+}
+
+func (p *driverProcess) Delete(ctx context.Context, key string) error {
+	return p.perform(ctx, opDelete, driverCall{Op: opDelete, Key: key}, nil)
 }
 
 func (p *driverProcess) Transact(ctx context.Context, txn string) (string, history.Stamp, error) {

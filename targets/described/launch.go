@@ -141,14 +141,26 @@ func (d *Description) nodeOf(role string, p node.Placement) Member {
 			m.Others = append(m.Others, peer)
 		}
 	}
+	m.Joins = p.Joins
+	if m.Joins && m.First && len(m.Others) > 0 {
+		m.First = false
+		m.FirstMember = m.Others[0]
+	}
 	return m
 }
 
 func (d *Description) peers(nodes []node.Member) (all Peers) {
 	for i, n := range nodes {
-		all = append(all, Peer{Node: n.Name, Number: i + 1, Index: i, Host: hostOf(n.Addr[d.Ports[0]]), addr: n.Addr})
+		all = append(all, d.peer(i, n))
 	}
 	return all
+}
+
+func (d *Description) peer(index int, n node.Member) Peer {
+	return Peer{
+		Node: n.Name, Number: index + 1, Index: index, Host: hostOf(n.Addr[d.Ports[0]]),
+		Incarnation: n.Incarnation, addr: n.Addr,
+	}
 }
 
 // Fits implements [target.SizeChecker]. Templates that index the members need a minimum cluster size.
@@ -178,7 +190,7 @@ func (d *Description) placeholder(nodeName string, nodes int) node.Placement {
 	return place
 }
 
-// samples returns placeholder data for the first nodes of a role and its last, at a first start and at a restart.
+// samples returns placeholder data for the first nodes of a role and its last, at each kind of start.
 func (d *Description) samples(role string, nodes int) (all []Member) {
 	names := node.Names(nodes)
 	if role != roleMembers {
@@ -186,11 +198,23 @@ func (d *Description) samples(role string, nodes int) (all []Member) {
 	}
 	for i, name := range names {
 		if i < maxSamples || i == len(names)-1 {
-			place := d.placeholder(name, nodes)
-			all = append(all, d.nodeOf(role, place))
-			place.Restarts = true
-			all = append(all, d.nodeOf(role, place))
+			for _, place := range d.starts(d.placeholder(name, nodes)) {
+				all = append(all, d.nodeOf(role, place))
+			}
 		}
+	}
+	return all
+}
+
+// starts returns a placement for each kind of start.
+func (d *Description) starts(first node.Placement) []node.Placement {
+	again := first
+	again.Restarts = true
+	all := []node.Placement{first, again}
+	if d.offers(requestAdd) {
+		first.Joins = true
+		again.Joins = true
+		all = append(all, first, again)
 	}
 	return all
 }
@@ -231,7 +255,7 @@ func (d *Description) usesOthersPorts() bool {
 				place.Members[i].Addr = map[string]string{d.Ports[0]: m.Addr[d.Ports[0]]}
 			}
 		}
-		for _, place.Restarts = range []bool{false, true} {
+		for _, place := range d.starts(place) {
 			_, _, err := d.spec(d.member(place))
 			if _, setupErr := d.fillSetup(d.member(place)); err != nil || setupErr != nil {
 				return true

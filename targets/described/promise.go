@@ -27,7 +27,7 @@ func (t *Target) MajorityServes() bool {
 	if d.Majority != nil {
 		return *d.Majority
 	}
-	return d.Raft != nil && d.Raft.AllVote && d.Serves != servesByKey
+	return d.library != "" && d.allVote() && d.Serves != servesByKey
 }
 
 // checkMajority refuses the promise for a sharded system, in which each key has its own replicas.
@@ -66,6 +66,9 @@ func (d *Description) checkPromise() (field string, err error) {
 	}
 	if d.Promise != "" && !slices.Contains(known, d.Promise) {
 		err = fmt.Errorf("%q is not a promise about %s; choose from %s", d.Promise, subject, strings.Join(known, ", "))
+	}
+	if d.clientsCan(capability.Delete) && (d.Promise == target.Sequential || d.Promise == target.Eventual) {
+		err = errors.New("only the checker of linearizability can judge deletes; remove delete")
 	}
 	return "promise", err
 }

@@ -2,11 +2,20 @@ package described
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
+	"slices"
 
+	"golang.org/x/mod/modfile"
+
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/targets/internal/libraries"
 )
 
-// Raft is the format of the Raft messages on the members' first port. See docs/reference/checking.md#rafts-rules.
+// Raft is the members' Raft library, and the format of its messages on their first port. sunder then checks those
+// messages, reads elections and snapshots in the library's log lines, and knows its bugs. With "build", a library that
+// go.mod requires needs no such field. See docs/your-system/target-files.md#raft-libraries.
 type Raft struct {
 	// Protocol is "hashicorp/raft" for that library's "NetworkTransport", or "etcd/rafthttp".
 	Protocol string `yaml:"protocol"`
@@ -14,40 +23,108 @@ type Raft struct {
 	Prefix string `yaml:"prefix"`
 	// NoSync is true if members do not sync their logs, or keep them outside their data directories.
 	NoSync bool `yaml:"no_sync"`
-	// AllVote is true if all nodes are voters from the start. Only then are quorums checked.
+	// AllVote is true if all nodes are voters once they have joined. Only then are quorums checked. The request "add"
+	// and "majority: true" imply it.
 	AllVote bool `yaml:"all_vote"`
 }
 
+// findLibrary validates the field raft, and notes the Raft library that it or go.mod names.
+func (d *Description) findLibrary() (field string, err error) {
+	switch {
+	case d.Raft != nil && d.Maelstrom != "":
+		return "raft", errors.New("a program for Maelstrom sends no packets of its own")
+	case d.Raft != nil:
+		d.library = target.RaftProtocol(d.Raft.Protocol)
+		err = d.raftWire().Validate()
+	case d.Build != nil && d.Serves != servesByKey && len(d.Roles) == 0: // shards have a group each
+		d.library = requiredLibrary(d.Build.Package)
+	}
+
+	// A logger may drop the library's lines, so on go.mod's word alone they must not be the only sign of a leader.
+	if logs := d.logs(); logs != nil && d.Claim == "" && d.Serves != servesByKey && (d.Raft != nil || d.hasStatus()) {
+		d.claim = logs.Claim
+	}
+	return "raft", err
+}
+
+// requiredLibrary returns the one Raft library that the module of a directory requires directly, or "". The build
+// reports a go.mod that cannot be read.
+func requiredLibrary(dir string) (library target.RaftProtocol) {
+	path := filepath.Join(dir, "go.mod")
+	text, err := os.ReadFile(path)
+	if parent := filepath.Dir(dir); err != nil && parent != dir {
+		return requiredLibrary(parent)
+	}
+	file, err := modfile.ParseLax(path, text, nil)
+	if err != nil {
+		return ""
+	}
+
+	requires := func(modules ...string) bool {
+		return slices.ContainsFunc(file.Require, func(r *modfile.Require) bool {
+			return !r.Indirect && slices.Contains(modules, r.Mod.Path)
+		})
+	}
+	switch hashicorp, etcd := requires(libraries.HashicorpRaft), requires(libraries.EtcdRaft...); {
+	case hashicorp && !etcd:
+		return target.HashicorpRaft
+	case etcd && !hashicorp:
+		return target.EtcdRaft
+	}
+	return ""
+}
+
+// logs returns the log lines of the library, or nil.
+func (d *Description) logs() *libraries.Logs {
+	switch d.library {
+	case target.HashicorpRaft:
+		return libraries.HashicorpRaftLogs
+	case target.EtcdRaft:
+		return libraries.EtcdRaftLogs
+	}
+	return nil
+}
+
+// tapped reports whether the members' messages are read. etcd's library has no transport of its own.
+func (d *Description) tapped() bool { return d.Raft != nil || d.library == target.HashicorpRaft }
+
+// allVote reports whether every member is a voter once it has joined.
+func (d *Description) allVote() bool {
+	promised := d.Majority != nil && *d.Majority
+	return d.Raft != nil && d.Raft.AllVote || promised || d.offers(requestAdd)
+}
+
 func (d *Description) raftWire() target.RaftWire {
-	if d.Raft == nil {
+	if !d.tapped() {
 		return target.RaftWire{}
 	}
-	return target.RaftWire{
-		Protocol: target.RaftProtocol(d.Raft.Protocol), Prefix: d.Raft.Prefix, NoSync: d.Raft.NoSync || d.Volatile,
-		AllVote: d.Raft.AllVote,
+	w := target.RaftWire{Protocol: d.library, NoSync: d.Volatile, AllVote: d.allVote()}
+	if d.Raft != nil {
+		w.Prefix = d.Raft.Prefix
+		w.NoSync = w.NoSync || d.Raft.NoSync
 	}
+	return w
 }
 
-func (d *Description) checkRaft() (field string, err error) {
-	if d.Raft == nil {
-		return "", nil
-	}
-	if d.Maelstrom != "" {
-		return "raft", errors.New("a program for Maelstrom sends no packets of its own")
-	}
-	return "raft", d.raftWire().Validate()
-}
-
-// RaftWire implements [target.Tappable]. It is used only if the description has the field raft.
+// RaftWire implements [target.Tappable]. It is used only if the library's transport is known.
 func (t *Target) RaftWire() target.RaftWire { return t.description.raftWire() }
 
-// Unchecked implements [target.UncheckedReporter]. Members that elect a leader with terms, and without the help of
-// other roles, probably use Raft.
-func (t *Target) Unchecked() []string {
+// Tells implements [target.StepParser].
+func (t *Target) Tells() []string { return t.description.logs().Tells() }
+
+// Tell implements [target.StepParser].
+func (t *Target) Tell(line []byte) (history.Told, bool) { return t.description.logs().Tell(line) }
+
+// Traits implements [target.TraitReporter] with what sunder has concluded, and the file does not say.
+func (t *Target) Traits() map[history.Trait]bool {
 	d := &t.description
-	hasLeader := d.hasStatus() || d.claim != nil || t.OnlyLeaderServes()
-	if d.Raft != nil || !hasLeader || d.SingleLeader || len(d.Roles) > 0 {
+	if d.library == "" {
 		return nil
 	}
-	return []string{"Raft's rules, because the target file has no field raft to read the members' messages"}
+	votersFromStart := d.Raft != nil && d.Raft.AllVote && d.Start != startInOrder
+	return map[history.Trait]bool{
+		history.ImpliedClaims:    d.Claim == "" && d.claim != nil,
+		history.ImpliedTransport: d.Raft == nil && d.tapped(),
+		history.JoinsAtLaunch:    !votersFromStart,
+	}
 }

@@ -14,12 +14,12 @@ import (
 )
 
 // Request is a plain HTTP request to a member's port "client", and the meaning of its responses. The path, headers,
-// body, JSONPath query and conditions are templates that can use [Call].
+// body, JSONPath query and conditions are templates that can use [Call], or [Peer] if the request is about a member.
 //
 // A response has one of four outcomes: "failed", "absent", "mismatch" or "ok". Any other response and a timeout leave a
 // write indeterminate. sunder does not send a request again after a redirect.
 type Request struct {
-	// Method is the HTTP method, which is required. A write or compare-and-set cannot use GET, which may be sent twice.
+	// Method is the HTTP method, which is required. A request that changes a key cannot use GET, which may be sent twice.
 	Method string `yaml:"method"`
 	// Path is the path and query. It begins with a slash.
 	Path string `yaml:"path"`
@@ -176,7 +176,8 @@ func (d *Description) checkHeader(name, text string, data any) error {
 var resent = []string{http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace}
 
 func (d *Description) checkRequests() (field string, err error) {
-	requests := d.requests()
+	requests := d.operatorRequests()
+	maps.Copy(requests, d.requests())
 	for _, name := range slices.Sorted(maps.Keys(requests)) {
 		if field, err := requests[name].check(name); err != nil {
 			return subfield(name, field), err
@@ -192,10 +193,10 @@ func (r *Request) check(op string) (field string, err error) {
 	}
 	switch compares := len(r.Mismatch) > 0 || r.MismatchIf != ""; {
 	case r.Method == "":
-		return "method", errors.New("it is missing: use GET for a read, and PUT or POST for a write or a cas")
+		return "method", errors.New("it is missing: use GET for a read, and PUT, POST or DELETE for a change")
 	case !strings.HasPrefix(r.Path, "/"):
 		return "path", fmt.Errorf("%q does not begin with a slash", r.Path)
-	case (op == opWrite || op == opCAS) && slices.Contains(resent, r.Method):
+	case (op == opWrite || op == opCAS || op == opDelete) && slices.Contains(resent, r.Method):
 		return "method", fmt.Errorf("HTTP allows a %s to be sent twice, "+
 			"so it must not change anything; use PUT or POST", r.Method)
 	case op != opRead && (len(r.Absent) > 0 || r.AbsentIf != ""):

@@ -105,13 +105,7 @@ func (t *Target) try(ctx context.Context, s Step, n node.Node) error {
 		}
 		return runCommand(ctx, s.Program, args)
 	}
-	c := newClient(*d, n.Addr(portClient))
-	defer c.Close()
-	code, body, err := c.ask(ctx, *s.Request, m)
-	if err == nil {
-		_, err = d.classify(s.Request, m, code, body)
-	}
-	return err
+	return d.send(ctx, s.Request, n, m)
 }
 
 // runCommand runs a command to its end. Its error has the end of the output.

@@ -9,7 +9,6 @@ import (
 	"math"
 	"net"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -35,6 +34,7 @@ type Target struct {
 	drivers     drivers
 	shards      http.Transport // shared by the clients of a sharded target, which change members at most calls
 	driverExits atomic.Int32   // consecutive drivers that exited before becoming ready
+	transfers   atomic.Uint32  // those for which the target chose the receiver
 }
 
 var _ interface {
@@ -50,6 +50,8 @@ var _ interface {
 	target.DefaultsProvider
 	target.DirectCaller
 	target.MajorityServer
+	target.MembershipChanger
+	target.Operator
 	target.FaultExcluder
 	target.FleetRequirer
 	target.Initializer
@@ -64,7 +66,9 @@ var _ interface {
 	target.Sharded
 	target.SizeChecker
 	target.StackDumper
+	target.StepParser
 	target.Tappable
+	target.TraitReporter
 	target.UncheckedReporter
 	target.UpstreamBugLister
 } = (*Target)(nil)
@@ -93,6 +97,10 @@ func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 	}
 	tells := d.hasStatus()
 	switch {
+	case d.namesReceiver() && d.claim != nil:
+		return claimingMoving{&claimingReporter{&reporting{t}}}, nil
+	case d.namesReceiver():
+		return moving{&reporting{t}}, nil
 	case tells && d.claim != nil:
 		return &claimingReporter{&reporting{t}}, nil
 	case tells:
@@ -161,11 +169,11 @@ func (t *Target) ServesByKey() bool { return t.description.Serves == servesByKey
 // Can implements [target.Target].
 func (t *Target) Can() []capability.Name {
 	d := &t.description
-	can := d.clientCapabilities()
+	can := append(d.clientCapabilities(), d.operatorCapabilities()...)
 	if d.hasStatus() || d.claim != nil || t.OnlyLeaderServes() {
 		can = append(can, capability.Leader)
 	}
-	if d.Raft != nil {
+	if d.tapped() {
 		can = append(can, capability.RaftMessages)
 	}
 	return append(can, t.description.Build.capabilities()...)
@@ -182,30 +190,6 @@ func (t *Target) Spare() (spared []capability.Name) {
 	return spared
 }
 
-// Advice implements [target.Adviser].
-func (t *Target) Advice(c capability.Name) string {
-	switch {
-	case c == capability.NodeKill && t.description.Volatile:
-		return "its file says that it is volatile"
-	case c == capability.Clock && t.description.Build != nil:
-		return "its file turns clocks off"
-	case c == capability.Failpoints || c == capability.Clock:
-		return "that needs a Go program, and the field build in its file"
-	case c == capability.RaftMessages:
-		return "its file does not have the field raft"
-	case (c == capability.NodeWipe || c == capability.NodeRot) && t.description.preparesOnce():
-		return "the commands of prepare run only once, so a member cannot replace its data"
-	case c == capability.Leader:
-		return "its file has neither status nor claim, which identify the leader, nor serves: leader"
-	}
-	for _, op := range driverOperations {
-		if slices.Contains(op.can, c) && t.description.Driver.calls() {
-			return "its driver does not list the operation " + op.name
-		}
-	}
-	return ""
-}
-
 // Announces implements [target.ReadinessParser].
 func (t *Target) Announces() bool { return t.description.readyLog != nil }
 
@@ -215,7 +199,7 @@ func (t *Target) Serves(line []byte) bool { return t.description.readyLog.Match(
 // Needs implements [target.FleetRequirer].
 func (t *Target) Needs() (needs []capability.Name) {
 	d := &t.description
-	if d.SameAddresses || len(d.Roles) > 0 || d.usesOthersPorts() {
+	if d.SameAddresses || len(d.Roles) > 0 || d.usesOthersPorts() || d.addsByAddress() {
 		needs = append(needs, capability.NodeAddress)
 	}
 	if d.Image != "" {
@@ -232,7 +216,7 @@ func (t *Target) Checkers() (names []string) {
 	if t.description.claim != nil || t.description.Status != nil && t.description.Status.Exact {
 		names = append(names, "leader")
 	}
-	if t.description.Raft != nil {
+	if t.description.tapped() {
 		names = append(names, "wire")
 	}
 	return names

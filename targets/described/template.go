@@ -26,11 +26,13 @@ type Member struct {
 	Others  []Peer // all members but this one
 	Self    Peer   // this member, with the addresses on which it must listen
 	Seed    uint64 // a seed for the node's random numbers
-	First   bool   // true for the first member, at every start
-	// FirstMember is the first member, which others may join.
+	First   bool   // true for the first member at every start, until it is replaced
+	// FirstMember is the first member, which others may join. For its own replacement, it is the second.
 	FirstMember Peer
-	// FirstStart is false once the member is restarted.
+	// FirstStart is false once the member is restarted. A replacement has a first start too.
 	FirstStart bool
+	// Joins is true at every start of a member that has replaced another one, and so must not found a cluster.
+	Joins bool
 
 	roles map[string]Peers
 }
@@ -55,7 +57,9 @@ type Peer struct {
 	Number int    // its position, from 1
 	Index  int    // its position, from 0
 	Host   string // its address without a port
-	addr   map[string]string
+	// Incarnation is how often it has been replaced, for a system that never uses an ID twice.
+	Incarnation int
+	addr        map[string]string
 }
 
 // Addrs returns the comma-separated addresses of all members for the named port.

@@ -7,10 +7,13 @@ import (
 )
 
 // UpstreamBugs implements [target.UpstreamBugLister] with the bugs of the consensus library in the members' program. A
-// fork or a local copy of the library has none, because its author may be testing a fix.
+// fork or a local copy of the library has none, because its author may be testing a fix. If the program
+// cannot be read, the field raft names the library.
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	version := t.ReleaseOf(libraries.HashicorpRaft)
-	if version == "" {
+	versions, readable := t.description.releases()
+	version := versions[libraries.HashicorpRaft]
+	named := t.description.Raft != nil && t.description.library == target.HashicorpRaft
+	if version == "" && (readable || !named) {
 		return nil, nil
 	}
 	return libraries.HashicorpRaftBugs, []string{version}
@@ -20,12 +23,20 @@ func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 func (t *Target) ReleaseOf(module string) string { return t.description.releaseOf(module) }
 
 func (d *Description) releaseOf(module string) string {
-	var versions map[string]string
+	versions, _ := d.releases()
+	return versions[module]
+}
+
+// releases returns the versions of the modules in the members' program, if that can be read.
+func (d *Description) releases() (versions map[string]string, readable bool) {
+	var err error
 	switch {
 	case d.checkout != nil:
-		versions, _ = d.checkout.Libraries() // the build reports the error
-	case d.Image == "": // otherwise the program is not on this machine
-		versions, _ = programs.Libraries(d.Program) // it need not be a Go program
+		versions, err = d.checkout.Libraries() // the build reports the error
+	case d.Image != "": // the program is not on this machine
+		return nil, false
+	default:
+		versions, err = programs.Libraries(d.Program) // it need not be a Go program
 	}
-	return versions[module]
+	return versions, err == nil
 }

@@ -231,8 +231,8 @@ func operations(ctx context.Context, t target.Target, c *cluster.Cluster) error 
 	asked := slices.DeleteFunc([]capability.Name{
 		capability.MoveLeader, capability.Defragment, capability.SaveSnapshot, capability.Compact,
 	}, func(what capability.Name) bool { return !slices.Contains(t.Can(), what) })
-	if len(asked) > 0 != ok {
-		return fmt.Errorf("the target declares the operations %v, but implements target.Operator: %t", asked, ok)
+	if len(asked) > 0 && !ok {
+		return fmt.Errorf("the target declares the operations %v, but does not implement target.Operator", asked)
 	}
 	if !ok {
 		return nil

@@ -29,6 +29,15 @@ var (
 		Period:   "until it reports that all nodes vote, if that stays so to the end; otherwise the whole run",
 		Why:      "The size of a quorum is not known.",
 	})
+	JoiningVoters = rule(Rule{
+		Name: "joining-voters", windows: joiningVoters,
+		Checkers: []string{"wire"},
+		Event:    "the members of a target file join at the launch",
+		Anomaly:  "an election or a commit lacks a majority of the launched nodes",
+		Node:     "any",
+		Period:   "until a second after the last node has sent its first message",
+		Why:      "A node that has not joined is no voter. It sends nothing until a leader has added it.",
+	})
 	MissingVoter = rule(Rule{
 		Name: "missing-voter", windows: changedVoters,
 		Checkers: []string{"wire"},
@@ -128,6 +137,23 @@ func unknownVoters(l *Ledger) []Window {
 	}
 	return wholeRunIf(l.notes.Test == nil || l.notes.Test.Has(history.ChangesVoters) ||
 		len(taps) > 0 && taps[0].What.Off == "" && !taps[0].What.AllVote)
+}
+
+// joinTime is how long a leader may take to commit the addition of a member that answers it.
+const joinTime = time.Second
+
+func joiningVoters(l *Ledger) []Window {
+	if !l.notes.Test.Has(history.JoinsAtLaunch) {
+		return nil
+	}
+	heard := map[string]bool{}
+	for _, m := range l.notes.Messages {
+		heard[m.Node] = true
+		if len(heard) == len(l.notes.Test.Nodes) {
+			return []Window{{To: m.At + joinTime}}
+		}
+	}
+	return wholeRunIf(true)
 }
 
 func unreportedVoters(l *Ledger) []Window {

@@ -68,6 +68,9 @@ func (t *Trial) tryFault(ctx context.Context, name string, f nemesis.Family) (s 
 	if _, err := t.Test.Hands.Heal(); err != nil {
 		return s, false, err
 	}
+	if s, unfinished := t.unfinishedReplacement(ctx); unfinished {
+		return s, false, nil
+	}
 	s = retry(ctx, t.Test.RecoverTimeout, func() Step { return t.serves(ctx) })
 	s.What = strings.TrimSpace(asked.Fault.Name() + " " + strings.Join(asked.Fault.Nodes, " "))
 	switch {

@@ -49,7 +49,19 @@ func (t *Trial) sample(kind capability.Name) sample {
 	if slices.Contains(t.Test.Target.Can(), capability.CAS) {
 		s.then = append(s.then, swapping(key, "7", "8", mismatch), swapping(key, "1", "2", succeeded))
 	}
+	if slices.Contains(t.Test.Target.Can(), capability.Delete) {
+		s.then = append(s.then,
+			deleting("delete", key), reading("read of the deleted key", key, absent, "the request of delete"),
+			deleting("delete of a missing key", key))
+	}
 	return s
+}
+
+func deleting(what, key string) operation {
+	return operation{what, succeeded, "the request and the outcomes of delete",
+		func(ctx context.Context, c target.Client) (string, error) {
+			return succeeded, c.(workloads.Deleter).Delete(ctx, key)
+		}}
 }
 
 func writing(key string) operation {

@@ -10,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/targets/described"
@@ -103,7 +104,17 @@ func (t *Trial) try(ctx context.Context) error {
 			return nil
 		}
 	}
-	return t.tryFaults(ctx)
+	if !t.tryOperatorRequests(ctx) {
+		t.Report(Step{What: "faults", Understood: "not tried, because the requests do not work", Skipped: true})
+		return nil
+	}
+	err := t.tryFaults(ctx)
+	if r, ok := t.Test.Target.(target.UncheckedReporter); ok {
+		for _, what := range r.Unchecked() {
+			t.Report(Step{What: "not tested", Understood: what, Skipped: true})
+		}
+	}
+	return err
 }
 
 const (
@@ -124,11 +135,15 @@ func retry(ctx context.Context, patience time.Duration, attempt func() Step) (s 
 
 // traced returns a context for one call, whose request and response go to s.
 func (t *Trial) traced(ctx context.Context, s *Step) (context.Context, context.CancelFunc) {
+	return t.tracedFor(ctx, s, t.Test.OpTimeout)
+}
+
+func (t *Trial) tracedFor(ctx context.Context, s *Step, timeout time.Duration) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(described.WithTrace(ctx, func(sent bool, text string) {
 		if sent {
 			s.Request = text
 		} else {
 			s.Response = text
 		}
-	}), t.Test.OpTimeout)
+	}), timeout)
 }

@@ -51,12 +51,50 @@ func newCanaries(pool *Pool) (canaries []canary) {
 // work reads a few times per election timeout, whatever the load, until loading ends.
 func (c canary) work(loading, running context.Context) {
 	defer c.disconnect()
+	var sampled uint64 // the last term in which its node has answered a whole sample as leader
 	for due := time.Now(); wait.Sleep(loading, time.Until(due)) && loading.Err() == nil; {
 		call := c.next()
 		call.Timeout = time.Duration((0.5 + c.rand.Float64()) * float64(c.meanTimeout))
 		due = time.Now().Add(call.Timeout / 2)
+		wasAway := c.unanswered()
 		c.attempt(running, call)
+
+		leader, term := c.pool.Leader()
+		isNewLeader := leader == c.node && term != sampled
+		if !c.unanswered() && (wasAway || isNewLeader) && c.readSample(loading, running) && isNewLeader {
+			sampled = term
+		}
 	}
+}
+
+// A sampler is a workload that can read a small sample of its keys, including those that the load has left behind.
+type sampler interface {
+	SampleReads(calls int) []workload.Call
+}
+
+// sampleTime limits a sample, because the canary's other reads must wait for it.
+const sampleTime = time.Second
+
+// readSample reads old keys at a node that has begun to answer or to lead, and reports whether it kept answering. The
+// node may have restored a snapshot. For a target file, whose members' states are not compared, only reads can show a
+// mistake in that, and the load soon overwrites the keys that it reads.
+func (c canary) readSample(loading, running context.Context) (answered bool) {
+	s, ok := c.reads.(sampler)
+	if !ok || !target.Adapts(c.pool.Cluster.Target) {
+		return false
+	}
+	calls := s.SampleReads(int(c.group.calls.Load()))
+	began := time.Now()
+	for _, i := range c.rand.Perm(len(calls)) {
+		if loading.Err() != nil || time.Since(began) > sampleTime {
+			break
+		}
+		calls[i].Timeout = c.meanTimeout
+		if c.attempt(running, calls[i]).Err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // next returns the canary's next call.

@@ -9,6 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/internal/observe"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
@@ -90,6 +91,25 @@ func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
 		}
 	}
 	wg.Wait()
+}
+
+// ReadAt repeats the final reads at a member of a target file that has just become leader. The others may have been
+// answered from another member's state. It ends at the first error, which proves nothing.
+func (p *Pool) ReadAt(ctx context.Context, member string) {
+	for _, g := range p.groups {
+		finalizer, ok := g.Workload.(workload.Finalizer)
+		if _, samples := g.Workload.(sampler); !ok || !samples || !target.Adapts(p.Cluster.Target) {
+			continue
+		}
+		slot := slices.Index(g.nodes, member)
+		w := newWorker(p, g, g.clients+slot, slot)
+		for _, call := range finalizer.Final(int(g.calls.Load())) {
+			if w.attempt(ctx, call).Err != nil {
+				break
+			}
+		}
+		w.disconnect()
+	}
 }
 
 // An expirer is a [workload.Settler] whose final reads show when there is nothing left to wait for.

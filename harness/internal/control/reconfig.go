@@ -185,8 +185,7 @@ func (r *reconfigurer) ensureJoining(ctx context.Context, s *supervisor) error {
 			return err
 		}
 	}
-	relauncher, ok := s.node.(node.Relauncher)
-	if !ok {
+	if _, ok := s.node.(node.Relauncher); !ok {
 		return fmt.Errorf("%s cannot be restarted as a joining member: %w", s.name, capability.ErrUnsupported)
 	}
 	place, members := r.nodes.Placement(s.name), r.nodes.members.get()
@@ -194,8 +193,9 @@ func (r *reconfigurer) ensureJoining(ctx context.Context, s *supervisor) error {
 	place.Members = lists.Filter(place.Members, func(m node.Member) bool {
 		return m.Name == s.name || slices.Contains(members, m.Name)
 	})
-	relauncher.LaunchAs(r.nodes.Target.Spec(place))
-	return s.start(ctx, StartNode)
+	first := r.nodes.Target.Spec(place)
+	place.Restarts = true
+	return s.start(ctx, startAs(first, r.nodes.Target.Spec(place)))
 }
 
 // setVersion makes a node run another version: at once if it is up, and otherwise from its next start on. The caller

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -40,12 +41,17 @@ type rotation struct {
 	mover   target.LeaderMover
 	// moved is when the last transfer to the current candidate was requested.
 	moved time.Time
+	// writes counts the writes, whose values are unique integers like those of the workload.
+	writes int
 }
 
 // RotateLeadership records for each member whether it leads, commits a write and replicates it to all others within
 // patience. It begins with the current leader, because a new one might repair what that one has neglected, and ends at
-// the first failure.
-func RotateLeadership(ctx context.Context, record Recorder, cluster *control.Cluster, patience time.Duration) {
+// the first failure. It calls whileLeading with each successor.
+func RotateLeadership(
+	ctx context.Context, record Recorder, cluster *control.Cluster, patience time.Duration,
+	whileLeading func(ctx context.Context, member string),
+) {
 	mover, ok := cluster.Target.(target.LeaderMover)
 	members := cluster.Members()
 	if !ok || len(members) < 2 {
@@ -53,9 +59,10 @@ func RotateLeadership(ctx context.Context, record Recorder, cluster *control.Clu
 	}
 	statuses, _ := cluster.Statuses(ctx, members) // the turns report a member that does not answer
 	first := max(slices.Index(members, LeaderAmong(statuses)), 0)
-	for _, name := range slices.Concat(members[first:], members[:first]) {
+	r := &rotation{cluster: cluster, mover: mover}
+	for i, name := range slices.Concat(members[first:], members[:first]) {
 		cpuWait := machine.WatchCPUWait(cluster.Processes())
-		turn := (&rotation{cluster: cluster, mover: mover}).turn(ctx, name, patience)
+		turn := r.turn(ctx, name, patience)
 		turn.CPUWait = cpuWait()
 		if ctx.Err() != nil {
 			return
@@ -63,6 +70,9 @@ func RotateLeadership(ctx context.Context, record Recorder, cluster *control.Clu
 		record.Observed(name, history.FLeadership, Encode(turn))
 		if turn.Why != "" {
 			return
+		}
+		if i > 0 {
+			whileLeading(ctx, name)
 		}
 	}
 }
@@ -79,6 +89,7 @@ func LeaderAmong(statuses map[string]history.Status) (leader string) {
 
 func (r *rotation) turn(ctx context.Context, name string, patience time.Duration) (l history.Leadership) {
 	began := time.Now()
+	r.moved = time.Time{}
 	// step repeats an attempt until it succeeds, and reports whether it did within patience.
 	step := func(attempt func(context.Context) error) bool {
 		since, limit := time.Now(), patience
@@ -172,7 +183,8 @@ func (r *rotation) write(ctx context.Context, name string) (applied uint64, err 
 	if !ok {
 		return 0, fmt.Errorf("a %T cannot write keys: %w", client, capability.ErrUnsupported)
 	}
-	if _, err := w.Write(ctx, rotationKey, name); err != nil {
+	r.writes++
+	if _, err := w.Write(ctx, rotationKey, strconv.Itoa(r.writes)); err != nil {
 		return 0, err
 	}
 	statuses, err := r.cluster.Statuses(ctx, []string{name})

@@ -236,12 +236,17 @@ func reconnection(v fault.View) time.Duration { return connectionTimeouts * elec
 
 // catchUp ends the cut of a role, and waits until a node has received a snapshot.
 func catchUp(role string) scenario {
-	received := func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-		const longest = 3 * time.Second // a node that is held may be unable to install it
-		timeouts := min(connectionTimeouts, float64(longest)/float64(electionTimeout(v)))
-		return p.awaitCount(v, fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}, timeouts)
+	return func(r *rand.Rand) []step { return []step{heal(cutAway, role), awaitInstalled, sleep(r, 0.5, 1)} }
+}
+
+// awaitInstalled waits until some node has installed a snapshot.
+func awaitInstalled(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	const longest = 3 * time.Second // a node that is held may be unable to install it
+	timeouts := min(connectionTimeouts, float64(longest)/float64(electionTimeout(v)))
+	if v.Adapt { // its wait for a connection need not follow its failover time
+		timeouts = float64(longest) / float64(electionTimeout(v))
 	}
-	return func(r *rand.Rand) []step { return []step{heal(cutAway, role), received, sleep(r, 0.5, 1)} }
+	return p.awaitCount(v, fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}, timeouts)
 }
 
 // awaitTrimmed waits until the cluster has applied more entries than it keeps in its log, but no longer than

@@ -10,8 +10,9 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// requiredFailovers are the scenarios that a run plays whatever its seed; see [fault.View].Failovers. They interrupt
-// an episode, but wait for the end of a scenario or of a forced snapshot unless time is getting short.
+// requiredFailovers are the scenarios that a run plays whatever its seed: those of [fault.View].Failovers, and then the
+// partition of a follower, which shows stale reads that no fault on the leader does. They interrupt an episode, but
+// wait for the end of a scenario or of a forced snapshot unless time is getting short.
 type requiredFailovers struct {
 	planned bool
 	pending []requiredFailover // the next one first
@@ -22,6 +23,7 @@ type requiredFailovers struct {
 
 type requiredFailover struct {
 	action action
+	role   string // leader or follower
 	due    time.Duration
 }
 
@@ -42,7 +44,10 @@ func (q *requiredFailovers) plan(r *rand.Rand, v fault.View) {
 	latest := max(1, min(latestDue, v.Left-timeFor(len(v.Failovers), v)/2))
 	actions := map[history.FailureKind]action{history.LeaderPartition: isolate, history.LeaderCrash: kill}
 	for _, kind := range random.Shuffled(r, v.Failovers) {
-		q.pending = append(q.pending, requiredFailover{actions[kind], time.Duration(r.Int64N(int64(latest)))})
+		q.pending = append(q.pending, requiredFailover{actions[kind], leader, time.Duration(r.Int64N(int64(latest)))})
+	}
+	if slices.Contains(v.Failovers, history.LeaderPartition) {
+		q.pending = append(q.pending, requiredFailover{isolate, follower, latest})
 	}
 }
 
@@ -60,13 +65,33 @@ func timeFor(failovers int, v fault.View) time.Duration {
 	return time.Duration(failovers) * 2 * patience * electionTimeout(v)
 }
 
-// attempt is the scenario of the next failover. The fault hits a steady leader amid a rush of writes, and lasts until
-// its successor has served and the survivors have been probed.
-func (q *requiredFailovers) attempt(r *rand.Rand) []step {
+// attempt returns the next scenario.
+func (q *requiredFailovers) attempt(v fault.View) scenario {
 	q.current = q.pending[0]
 	q.pending = q.pending[1:]
 	q.settled = false
 
+	if q.current.role == leader {
+		return q.failover
+	}
+	return func(r *rand.Rand) []step {
+		steps := []step{begin(isolate, follower), awaitEffect, rush(leader), awaitReads, probe}
+		if v.Adapt && trimsLog(v) {
+			steps = installedSnapshot(isolate)(r)
+		}
+		return slices.Insert(steps, 0, awaitAgreement, awaitLeader, q.settle)
+	}
+}
+
+// settle notes that the scenario has found a steady leader.
+func (q *requiredFailovers) settle(*play, *rand.Rand, fault.View) (fault.Move, bool) {
+	q.settled = true
+	return fault.Move{}, true
+}
+
+// failover hits a steady leader amid a rush of writes. The fault lasts until its successor has served and the survivors
+// have been probed.
+func (q *requiredFailovers) failover(r *rand.Rand) []step {
 	return []step{
 		awaitAgreement, awaitLeader, rush(leader), awaitWrite,
 		awaitLeader, begin(q.current.action, leader), awaitEffect, q.awaitSuccessor,

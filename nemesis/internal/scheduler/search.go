@@ -14,7 +14,8 @@ import (
 type search struct {
 	Catalogue
 	opening bool
-	chosen  *adaptive // set by the first call
+	opened  time.Duration // when the opening began, after the failover time had been measured
+	chosen  *adaptive     // set by the first call
 	// writes is the number of acknowledged writes, and quietSince the time since which there was neither one nor a fault.
 	writes     uint64
 	quietSince time.Duration
@@ -54,7 +55,10 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 		return fault.Move{Wait: time.Second, Until: []fault.Trigger{acknowledged}}
 	}
 
-	past := v.Elapsed.Seconds() / (v.Elapsed + v.Left).Seconds()
+	if !s.measured(v) {
+		s.opened = v.Elapsed
+	}
+	past := (v.Elapsed - s.opened).Seconds() / (v.Elapsed + v.Left).Seconds()
 	if s.opening && past >= openingShare && s.chosen.inner.betweenPlays() {
 		s.opening = false
 		s.chosen.inner = s.pursue(r, v)
@@ -65,8 +69,12 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 // allowsStalls reports whether a stall would spoil nothing: neither the measurement of a failover, nor a hang that the
 // checkers have yet to see.
 func (s *search) allowsStalls(v fault.View) bool {
-	measured := s.chosen != nil && (!v.Adapt || v.Timing != nil || s.chosen.failover.done)
-	return measured && !s.leftAlone
+	return s.measured(v) && !s.leftAlone
+}
+
+// measured reports whether the unit of time is known, or its measurement has been given up.
+func (s *search) measured(v fault.View) bool {
+	return s.chosen != nil && (!v.Adapt || v.Timing != nil || s.chosen.failover.done)
 }
 
 // open begins the run.
@@ -80,9 +88,9 @@ func (s *search) open(r *rand.Rand, v fault.View) {
 	}
 }
 
-// hasKnownQuorum reports whether the cluster has a leader and known timeouts, can be probed, and can lose a member.
+// hasKnownQuorum reports whether the cluster has a leader, can be probed, and can lose a member.
 func hasKnownQuorum(v fault.View) bool {
-	return v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader) && !v.Adapt
+	return v.MajorityServes && len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader)
 }
 
 // pursue returns the scheduler for the run's focus. Overlaps replace mishaps that the cluster does not allow, and the

@@ -16,17 +16,13 @@ func serverCandidates(c Catalogue, v fault.View) (parts []candidate) {
 	if c.supports(v, "freeze") && !slices.Contains(v.Avoid, target.StalledGoroutines) {
 		parts = append(parts, candidate{scenario: frozenLeader, weight: 4})
 	}
-	if !tapped(v) {
-		return parts
+	if tapped(v) {
+		parts = append(parts, candidate{scenario: hiddenCommit, weight: 5}, candidate{scenario: interruptedTerms, weight: 3})
 	}
-	parts = append(parts,
-		candidate{scenario: hiddenCommit, weight: 5},
-		candidate{scenario: interruptedTerms, weight: 3},
-	)
-	if c.supports(v, "hold-connection") {
+	if tapped(v) && c.supports(v, "hold-connection") {
 		parts = append(parts, candidate{scenario: halfHeard, weight: 3})
 	}
-	if c.supports(v, "move-leader") {
+	if (tapped(v) || v.Adapt) && c.supports(v, "move-leader") { // a service's own code for a new term has no tap
 		parts = append(parts, candidate{scenario: handOvers, weight: 14}, candidate{scenario: unheardHandOver, weight: 3})
 	}
 	return parts

@@ -57,7 +57,7 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 	switch {
 	case w.required.urgent(v), w.required.due(v) && len(w.swarm.starved) == 0:
 		w.candidate = nil
-		next = w.required.attempt
+		next = w.required.attempt(v)
 	case w.scenarioIsDue(v):
 		w.candidate = w.nextScenario(r, v)
 		if w.candidate == nil {
@@ -155,6 +155,7 @@ func (w *watch) commonCandidates(v fault.View) []candidate {
 	// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
 	failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
 	parts := append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
+	parts = append(parts, restoredCandidates(w.swarm.Catalogue, v)...)
 	if !w.search {
 		parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
 		parts = append(parts, keptLeaderCandidates(w.swarm.Catalogue, v)...)

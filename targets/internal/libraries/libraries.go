@@ -40,4 +40,20 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Trigger: target.RepeatedTransfers, When: precondition.RepeatedTransfers,
 		Symptom: "recovery/no-recovery", Signatures: []string{"recovery/no-recovery/after-repeated-transfers"},
 	},
+	lateConfirmationAs("linear/stale-read"),
+	lateConfirmationAs("linear/reverted-value"),
+}
+
+// LateConfirmation names the bug of VerifyLeader, which was first seen in Consul.
+const LateConfirmation = "consul/late-confirmation"
+
+// lateConfirmationAs returns the entry for one symptom of that bug. It has a signature of its own, so that a run which
+// avoids it still rules out other stale reads.
+func lateConfirmationAs(symptom string) target.UpstreamBug {
+	return target.UpstreamBug{
+		Ref: LateConfirmation, About: "an answer that is older than a consistent read can confirm a deposed leader",
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
+		Trigger: target.LateAnswers, When: precondition.LateAnswers,
+		Symptom: symptom, Signatures: []string{symptom + "/after-late-answers"},
+	}
 }

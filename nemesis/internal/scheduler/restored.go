@@ -1,0 +1,82 @@
+package scheduler
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+)
+
+// The states of a target file's members cannot be compared. A mistake in taking or restoring a snapshot then shows only
+// in a member's answers, and many members answer from their own state only while they lead.
+
+// restoredCandidates returns the scenarios that let such a member lead, before it restarts again and while the keys
+// that it has restored are still read.
+func restoredCandidates(c Catalogue, v fault.View) (parts []candidate) {
+	if !v.Adapt {
+		return nil
+	}
+	if trimsLog(v) {
+		parts = append(parts, candidate{scenario: installedSnapshot(cutAway), weight: 6})
+	}
+	if c.supports(v, "kill") && (trimsLog(v) || c.supports(v, "snapshot")) {
+		parts = append(parts, candidate{scenario: reloadedSnapshot, weight: 4})
+	}
+	return parts
+}
+
+// installedSnapshot keeps a running follower away until it needs a snapshot, which replaces a state that is not empty
+// (Raft §7).
+func installedSnapshot(away action) scenario {
+	return func(r *rand.Rand) []step {
+		return []step{
+			castPivot, begin(away, follower), awaitEffect, rush(leader), awaitReads, awaitTrimmed,
+			heal(away, follower), awaitInstalled, sleep(r, 0.5, 1), lead,
+		}
+	}
+}
+
+// reloadedSnapshot restarts a follower from its own snapshot, which it has taken under load.
+func reloadedSnapshot(*rand.Rand) []step {
+	return slices.Concat(
+		[]step{castPivot}, once(begin(checkpoint, follower), checkpoint, follower), restart(follower),
+		[]step{awaitWrite, lead},
+	)
+}
+
+// castPivot gives the role follower to a node that [lead] can make the leader without a transfer.
+func castPivot(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
+	if len(p.roles[pivot]) > 0 {
+		p.roles[follower] = p.roles[pivot][:1]
+	}
+	return fault.Move{}, true
+}
+
+// lead makes that node the leader, and lets it answer. Without transfers, the only other survivors get older logs.
+func lead(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+	steps := []step{
+		begin(cutAway, laggards), awaitEffect, awaitWrite, wait(r, 0.5, 1),
+		begin(cutAway, leadersSide), heal(cutAway, laggards), awaitElection,
+	}
+	if p.supports(v, "move-leader") {
+		steps = []step{recast, transfer(follower), awaitHandOver, surface()}
+	}
+	p.steps = slices.Insert(p.steps, 1, append(steps, awaitReads)...)
+	return fault.Move{}, true
+}
+
+// readTime lets a canary read several times, whatever the timeouts of the cluster.
+const readTime = time.Second
+
+// awaitReads waits for a write, and then for readTime.
+func awaitReads(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+	m, written := awaitWrite(p, r, v)
+	if written {
+		end := v.Elapsed + readTime
+		p.steps = slices.Insert(p.steps, 1, func(_ *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+			return fault.Move{Wait: end - v.Elapsed}, v.Elapsed >= end
+		})
+	}
+	return m, written
+}

@@ -1,0 +1,78 @@
+package libraries
+
+import (
+	"regexp"
+	"strconv"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Logs recognizes the messages of a Raft library in the lines of a program, whose logger may add anything around them.
+type Logs struct {
+	// Claim matches the message of a won election. Its group is the term.
+	Claim *regexp.Regexp
+	steps []loggedStep
+}
+
+// A loggedStep is the message for a value of [history.Told].What. Its group, if it has one, is the term.
+type loggedStep struct {
+	what    string
+	message *regexp.Regexp
+}
+
+// termField matches a later field "term", as text or as JSON.
+const termField = `.*?[\s"]term"?[=:] ?(\d+)`
+
+// HashicorpRaftLogs are those of hashicorp/raft. It logs no votes, and only recent releases log terms.
+var HashicorpRaftLogs = &Logs{
+	Claim: regexp.MustCompile(`election won` + termField),
+	steps: []loggedStep{
+		{history.ToldStarted, regexp.MustCompile(`[Ii]nitial configuration`)},
+		{history.ToldCandidate, regexp.MustCompile(`pre-vote successful, starting election` + termField)},
+		{history.ToldFollower, regexp.MustCompile(`entering [Ff]ollower state`)},
+		{history.ToldSendsSnapshot, regexp.MustCompile(`installing snapshot on`)},
+		{history.ToldInstalledSnapshot, regexp.MustCompile(`Installed remote snapshot`)},
+	},
+}
+
+// EtcdRaftLogs are those of etcd's Raft library.
+var EtcdRaftLogs = &Logs{
+	Claim: regexp.MustCompile(`[0-9a-f] became leader at term (\d+)`),
+	steps: []loggedStep{
+		{history.ToldStarted, regexp.MustCompile(`newRaft [0-9a-f]+ \[peers: `)},
+		{history.ToldCandidate, regexp.MustCompile(` became candidate at term (\d+)`)},
+		{history.ToldFollower, regexp.MustCompile(` became follower at term (\d+)`)},
+		{history.ToldVote, regexp.MustCompile(`\] cast MsgVote for [0-9a-f]+ \[.*\] at term (\d+)`)},
+		{history.ToldInstalledSnapshot, regexp.MustCompile(`\] restored snapshot \[index: `)},
+	},
+}
+
+// Tells is target.StepParser.Tells. A nil l tells nothing.
+func (l *Logs) Tells() (all []string) {
+	if l == nil {
+		return nil
+	}
+	for _, step := range l.steps {
+		all = append(all, step.what)
+	}
+	return all
+}
+
+// Tell is target.StepParser.Tell.
+func (l *Logs) Tell(line []byte) (told history.Told, ok bool) {
+	if l == nil {
+		return told, false
+	}
+	for _, step := range l.steps {
+		groups := step.message.FindSubmatch(line)
+		if groups == nil {
+			continue
+		}
+		if len(groups) > 1 {
+			told.Term, _ = strconv.ParseUint(string(groups[1]), 10, 64) // it fails only on overflow
+		}
+		told.What = step.what
+		return told, true
+	}
+	return told, false
+}
