@@ -78,8 +78,8 @@ nightly-tests: ## real servers under each kind of fault, and the demos
 environments: ## short runs as other users, with other toolchains, engines and settings, and on arm64; needs root
 	$(GO) test ./cmd/cli -count=1 -tags nightly -run '^TestEnvironment' -parallel 2 -timeout 90m
 
-examples: ## the tests of the example modules
-	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 ./... || exit; done
+examples: build ## the tests of the example modules
+	for example in $(EXAMPLES); do PATH="$(CURDIR)/bin:$$PATH" $(GO) -C $$example test -count=1 ./... || exit; done
 
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
 	RAPID_SEED=0 $(GO) test -count=1 -race -tags integration -p 1 -parallel 2 -timeout 60m ./...

@@ -1,34 +1,22 @@
 # sunder run --target kv.yaml
-# To plant a bug, add --target-flag reads=local
-name: kv
 build: {package: .}
+nodes: 3
+start: in-order
+serves: leader
 arguments:
   - --id={{.Node}}
-  - --peers={{range $i, $m := .Members}}{{if $i}},{{end}}{{$m.Node}}={{$m.Addr "peer"}}{{end}}
-  - --client={{.Self.Addr "client"}}
+  - --raft={{.Self.Addr "peer"}}
+  - --http={{.Self.Addr "client"}}
   - --data={{.DataDir}}
-ready: /status
-read:
-  method: GET
-  path: /kv/{{.Key}}
-  value: value
-  failed: [503]
-write:
-  method: POST
-  path: /kv/{{.Key}}
-  body: '{"Op": "put", "Value": {{json .Value}}}'
-  failed: [503]
-cas:
-  method: POST
-  path: /kv/{{.Key}}
-  body: '{"Op": "cas", "Old": {{json .Old}}, "Value": {{json .Value}}}'
-  mismatch: [409]
-  failed: [503]
-status:
-  path: /status
-  role: role
-  term: term
-  leader: leader
-claim: '"election won".*"term":(\d+)'
-log_kept: 1500
-raft: {protocol: hashicorp/raft, prefix: r, all_vote: true}
+  - --snapshot-every=100
+  - '{{if not .First}}{{next}}--join={{.Addrs "client"}}{{end}}'
+read: {method: GET, path: "/kv/{{.Key}}", absent: [404]}
+write: {method: PUT, path: "/kv/{{.Key}}", body: "{{.Value}}", ok: [204], failed: [503]}
+cas: {method: PUT, path: "/kv/{{.Key}}?old={{.Old}}", body: "{{.Value}}", ok: [204], mismatch: [409], failed: [503]}
+delete: {method: DELETE, path: "/kv/{{.Key}}", ok: [204], failed: [503]}
+status: {path: /status, role: role, term: term, leader: leader}
+transfer: {method: POST, path: "/transfer?id={{.Node}}", failed: [503]}
+snapshot: {method: POST, path: /snapshot}
+add: {method: POST, path: '/join?id={{.Node}}&addr={{.Addr "peer"}}'}
+remove: {method: POST, path: "/remove?id={{.Node}}"}
+log_kept: 200
