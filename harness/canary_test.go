@@ -33,6 +33,29 @@ func TestCanariesReadWhileOthersWait(t *testing.T) {
 	})
 }
 
+// A member of a target file that answers again may have restored a snapshot, so it is asked for retired keys too.
+func TestCanariesReadOldKeysAtAMemberThatReturns(t *testing.T) {
+	for adapts, want := range map[bool]bool{false: false, true: true} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := harnesstest.New(harnesstest.Mistakes{})
+			test := newTest(t, fake, "partition:isolate@n5")
+			test.Target, test.Canaries = wedging{Fake: fake, adaptive: adapts}, true
+			h, _, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+
+			faults := h.Notes().Faults
+			healed := faults[len(faults)-2].Healing
+			readsFirstKey := false
+			for c := range h.Calls() {
+				if h.Notes().ByCanary(c) && c.Node() == "n5" && c.Begin() > healed && c.Key() == "r0.0" {
+					readsFirstKey = true
+				}
+			}
+			require.Equal(t, want, readsFirstKey)
+		})
+	}
+}
+
 type quickToElect struct{ *harnesstest.Fake }
 
 func (quickToElect) Timing() history.Timing { return history.Timing{Election: 100 * time.Millisecond} }

@@ -99,6 +99,37 @@ func TestEachMemberLeadsInTurn(t *testing.T) {
 	}
 }
 
+// unknownStore is a fake that behaves like the target of a file: only its leader serves, and its states are unknown.
+type unknownStore struct{ movable }
+
+func (unknownStore) Adapts() bool           { return true }
+func (unknownStore) OnlyLeaderServes() bool { return true }
+
+func TestEachLeaderOfATargetFileAnswersTheFinalReads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		test := newTest(t, fake, "none")
+		test.Target = unknownStore{movable{Fake: fake, moved: make(chan struct{})}}
+		h, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+
+		final, _ := h.Notes().Phase(history.PhaseFinal)
+		keys := map[string]map[string]bool{}
+		for _, n := range h.Notes().Test.Nodes {
+			keys[n] = map[string]bool{}
+		}
+		for c := range h.Calls() {
+			if c.Begin() >= final.From && c.Kind() == history.OK {
+				keys[c.Node()][c.Key()] = true
+			}
+		}
+		require.Greater(t, len(keys["n1"]), 1)
+		for _, read := range keys {
+			require.Equal(t, keys["n1"], read)
+		}
+	})
+}
+
 // promoting is a fake whose node n3 gets its vote only at a certain time.
 type promoting struct {
 	movable

@@ -24,6 +24,34 @@ func TestAnAttachedClusterWithoutClaims(t *testing.T) {
 	}
 }
 
+func TestImpliedClaims(t *testing.T) {
+	for name, c := range map[string]struct {
+		starts, earlyExits int      // of n1
+		winners            []string // of term 2
+		want               string
+	}{
+		"one leader":       {1, 0, []string{"n1"}, "valid"},
+		"two leaders":      {1, 0, []string{"n1", "n2"}, "invalid"},
+		"a repeated start": {2, 1, []string{"n1", "n2"}, "invalid"},
+		"two groups":       {2, 0, []string{"n1", "n2"}, "unchecked"},
+		"a silent logger":  {0, 0, nil, "unchecked"},
+	} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "",
+			history.Test{Nodes: []string{"n1", "n2"}, Traits: map[history.Trait]bool{history.ImpliedClaims: true}})
+		for range c.starts {
+			checktest.AddNote(t, h, 1, history.Observer, history.FTold, "n1", history.Told{What: history.ToldStarted})
+		}
+		for range c.earlyExits {
+			checktest.AddNote(t, h, 1, history.Observer, history.FEarlyExit, "n1", history.Exit{})
+		}
+		for _, node := range c.winners {
+			checktest.AddNote(t, h, 2, history.Observer, history.FClaim, node, history.Claim{Term: 2, Source: "log"})
+		}
+		require.Equal(t, c.want, checktest.Check(t, "leader", h).Status(), name)
+	}
+}
+
 func TestLeader(t *testing.T) {
 	claim := func(t *testing.T, h *history.History, at int, node string, term uint64, source string) {
 		checktest.AddNote(t, h, at, history.Observer, history.FClaim, node, history.Claim{Term: term, Source: source})

@@ -22,10 +22,13 @@ type tapHistory struct {
 	started map[string]time.Duration
 }
 
-func newTapHistory(t *testing.T, tap history.Tap) *tapHistory {
+func newTapHistory(t *testing.T, tap history.Tap, traits ...history.Trait) *tapHistory {
 	w := &tapHistory{t: t, tap: tap, started: map[string]time.Duration{}}
-	w.add(history.Controller, history.Note, history.FTest, "",
-		history.Test{Version: 1, Nodes: []string{"n1", "n2", "n3"}, Checkers: []string{"wire"}})
+	test := history.Test{Version: 1, Nodes: []string{"n1", "n2", "n3"}, Checkers: []string{"wire"}}
+	for _, trait := range traits {
+		test.Traits = map[history.Trait]bool{trait: true}
+	}
+	w.add(history.Controller, history.Note, history.FTest, "", test)
 	w.add(history.Controller, history.Note, history.FTap, "", tap)
 	w.add(history.Controller, history.Note, history.FPhase, "", history.PhaseLoad)
 	return w
@@ -377,6 +380,31 @@ func TestWireSaysWhatItDidNotCheck(t *testing.T) {
 		require.Equal(t, !strings.HasPrefix(c.want, "unknown"), r.Verdict == checking.Valid)
 		require.Contains(t, r.Status()+": "+r.Why, c.want)
 	}
+}
+
+func TestQuorumsAreCheckedOnceAllMembersHaveJoined(t *testing.T) {
+	w := newTapHistory(t, fullTap, history.JoinsAtLaunch)
+	w.beat("n1", "n2", 2) // it has elected itself
+	w.ack("n2", "n1", 2, 3)
+	r := w.check()
+	require.Equal(t, checking.Valid, r.Verdict, r.Why)
+	require.Contains(t, r.Why, "quorums were not checked")
+
+	w.ack("n3", "n1", 2, 4)
+	w.wait(2)
+	require.NotContains(t, w.check().Why, "quorums were not checked")
+	w.beat("n3", "n1", 3)
+	require.Contains(t, w.check().Why, "with 1 vote including its own, but needed 2")
+}
+
+func TestAnAssumedTransportMayBeAnother(t *testing.T) {
+	w := newTapHistory(t, fullTap, history.ImpliedTransport)
+	w.lose()
+	require.True(t, w.check().Unchecked)
+
+	w.beat("n1", "n2", 2)
+	w.beat("n3", "n2", 2)
+	require.Equal(t, checking.Invalid, w.check().Verdict)
 }
 
 func TestWireIsPartialIfTheTapMayHaveMissedAViolation(t *testing.T) {

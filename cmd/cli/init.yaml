@@ -3,7 +3,8 @@
 # docs/reference/target-file.md in sunder's manual describes all fields.
 
 # How to start one member: a program on PATH, or a path relative to this file.
-# For a Go program, 'build: {package: .}' in its place adds failpoints and clock faults.
+# For a Go program, 'build: {package: .}' in its place adds failpoints and clock faults,
+# and 'build: {package: ., race: true}' the race detector too.
 program: ./server
 arguments:
   - --id={{.Node}}                    # n1, n2, ...; {{.Number}} is 1, 2, ...
@@ -39,6 +40,7 @@ write:
   method: PUT
   path: /kv/{{.Key}}
   body: '{"value": {{json .Value}}}'
+  ok: [200]      # the statuses of success
   # List only statuses that PROVE that nothing was stored. A wrong one causes false alarms.
   failed: []
 
@@ -49,11 +51,22 @@ write:
 #  body: '{"old": {{json .Old}}, "value": {{json .Value}}}'
 #  mismatch: [404, 409]
 
+# Without deletes, no run can find data that comes back:
+#delete: {method: DELETE, path: "/kv/{{.Key}}"}
+
 # Who leads, so that faults can select the leader. Either a JSON status ...
 #status: {path: /status, leader: leader, term: term}
 # ... or the line that a new leader logs, with a group for the term.
 #claim: 'became leader at term (\d+)'
 
-# Without HTTP, replace read, write and cas with one of these:
+# The requests of an operator, which become faults. {{.Node}} is the member concerned.
+#transfer: {method: POST, path: "/transfer?to={{.Node}}"}
+#snapshot: {method: POST, path: /snapshot}
+#add: {method: POST, path: '/join?id={{.Node}}&addr={{.Addr "peer"}}'}
+#remove: {method: POST, path: "/remove?id={{.Node}}"}
+# The most entries that a member keeps in its log, so that faults can make one need a snapshot:
+#log_kept: 200
+
+# Without HTTP, replace the requests with one of these:
 #   driver: {program: ./driver, arguments: ['{{.Addr "client"}}']}
 #   maelstrom: lin-kv

@@ -60,6 +60,26 @@ func TestOmittedFailovers(t *testing.T) {
 	}
 }
 
+func TestAnOmittedFollowerPartitionIsNamed(t *testing.T) {
+	isolate := func(node, a, b string) Impact { return Impact{Cut: append(Link{node, a}.Both(), Link{node, b}.Both()...)} }
+	omitted := []string{"No follower partition test: the time ran out."}
+	for name, c := range map[string]struct {
+		fault Fault
+		want  []string
+	}{
+		"a follower":  {Fault{Confirmed: true, Took: isolate("n3", "n1", "n2")}, nil},
+		"the leader":  {Fault{Confirmed: true, Took: isolate("n2", "n1", "n3")}, omitted},
+		"unconfirmed": {Fault{Took: isolate("n3", "n1", "n2")}, omitted},
+		"one link":    {Fault{Confirmed: true, Took: Impact{Cut: Link{"n3", "n2"}.Both()}}, omitted},
+	} {
+		n := failedOver()
+		n.Test.FollowerCut = true
+		c.fault.ID, c.fault.Index, c.fault.Began = 1, 30, 30
+		n.Faults = append(n.Faults, c.fault)
+		require.Equal(t, c.want, n.Omissions(), name)
+	}
+}
+
 func TestMaintenance(t *testing.T) {
 	require.True(t, Fault{F: "move-leader"}.Maintenance())
 	require.False(t, Fault{F: "partition:halves"}.Maintenance())

@@ -142,7 +142,7 @@ type Description struct {
 	dir             string // the file's directory
 	flagsSet        bool   // Flags has the values of a run, and not only the defaults
 	claim, readyLog *regexp.Regexp
-	library         target.RaftProtocol // stands for the Raft library that the file or go.mod names
+	required        target.RaftProtocol // stands for the Raft library that go.mod names
 	checkout        *programs.Checkout  // the source from which the program of Build is made, once that is decided
 }
 

@@ -45,7 +45,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{"{{.Node}}", "{{.Name}}", "db.yaml:3:19: arguments[1]: unknown field .Name; choose from .Addrs, .DataDir, .Dir, .First, .FirstMember"},
 		{"{{.Node}}", "{{.Node", "db.yaml:3:19: arguments[1]: "},
 		{"{{.Node}}", "{{range .Members}}", "db.yaml:3:19: arguments[1]: it ends within {{range}}, {{if}} or {{with}}"},
-		{"{{.Node}}", "{{range .Members}}{{.Name}}{{end}}", "unknown field .Name; choose from .Addr, .Host, .Index, .Node, .Number"},
+		{"{{.Node}}", "{{range .Members}}{{.Name}}{{end}}", "unknown field .Name; choose from .Addr, .Host, .Incarnation, .Index, .Node, .Number"},
 		{`.Addr \"client\"`, `.Addr \"http\"`, `there is no port "http"; ports are client, peer`},
 		{"{{.Number}}", "{{.Member}}", "db.yaml:4:20: environment.WHO: "},
 		{"{{.DataDir}}", "{{.Data}}", "db.yaml:5:8: files: db.conf: unknown field .Data"},
@@ -185,7 +185,7 @@ func TestRaft(t *testing.T) {
 	require.NoError(t, err)
 	system, err := New(*d)
 	require.NoError(t, err)
-	require.Equal(t, []string{"wire"}, system.(target.CheckerSelector).Checkers())
+	require.Equal(t, []string{"leader", "wire"}, system.(target.CheckerSelector).Checkers())
 	require.Contains(t, system.Can(), capability.RaftMessages)
 	require.Equal(t, target.RaftWire{Protocol: target.HashicorpRaft, Prefix: "\x01", NoSync: true},
 		system.(target.Tappable).RaftWire())

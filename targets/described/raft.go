@@ -28,23 +28,33 @@ type Raft struct {
 	AllVote bool `yaml:"all_vote"`
 }
 
-// findLibrary validates the field raft, and notes the Raft library that it or go.mod names.
+// findLibrary validates the field raft. Without it, go.mod may name the library.
 func (d *Description) findLibrary() (field string, err error) {
 	switch {
 	case d.Raft != nil && d.Maelstrom != "":
-		return "raft", errors.New("a program for Maelstrom sends no packets of its own")
+		err = errors.New("a program for Maelstrom sends no packets of its own")
 	case d.Raft != nil:
-		d.library = target.RaftProtocol(d.Raft.Protocol)
 		err = d.raftWire().Validate()
 	case d.Build != nil && d.Serves != servesByKey && len(d.Roles) == 0: // shards have a group each
-		d.library = requiredLibrary(d.Build.Package)
+		d.required = requiredLibrary(d.Build.Package)
 	}
+	return "raft", err
+}
 
-	// A logger may drop the library's lines, so on go.mod's word alone they must not be the only sign of a leader.
+// library returns the protocol that stands for the members' Raft library, or "".
+func (d *Description) library() target.RaftProtocol {
+	if d.Raft != nil {
+		return target.RaftProtocol(d.Raft.Protocol)
+	}
+	return d.required
+}
+
+// implyClaim gives a file without a claim that of its library. A logger may drop those lines, so on go.mod's word alone
+// they must not be the only sign of a leader.
+func (d *Description) implyClaim() {
 	if logs := d.logs(); logs != nil && d.Claim == "" && d.Serves != servesByKey && (d.Raft != nil || d.hasStatus()) {
 		d.claim = logs.Claim
 	}
-	return "raft", err
 }
 
 // requiredLibrary returns the one Raft library that the module of a directory requires directly, or "". The build
@@ -76,7 +86,7 @@ func requiredLibrary(dir string) (library target.RaftProtocol) {
 
 // logs returns the log lines of the library, or nil.
 func (d *Description) logs() *libraries.Logs {
-	switch d.library {
+	switch d.library() {
 	case target.HashicorpRaft:
 		return libraries.HashicorpRaftLogs
 	case target.EtcdRaft:
@@ -86,7 +96,7 @@ func (d *Description) logs() *libraries.Logs {
 }
 
 // tapped reports whether the members' messages are read. etcd's library has no transport of its own.
-func (d *Description) tapped() bool { return d.Raft != nil || d.library == target.HashicorpRaft }
+func (d *Description) tapped() bool { return d.Raft != nil || d.library() == target.HashicorpRaft }
 
 // allVote reports whether every member is a voter once it has joined.
 func (d *Description) allVote() bool {
@@ -98,7 +108,7 @@ func (d *Description) raftWire() target.RaftWire {
 	if !d.tapped() {
 		return target.RaftWire{}
 	}
-	w := target.RaftWire{Protocol: d.library, NoSync: d.Volatile, AllVote: d.allVote()}
+	w := target.RaftWire{Protocol: d.library(), NoSync: d.Volatile, AllVote: d.allVote()}
 	if d.Raft != nil {
 		w.Prefix = d.Raft.Prefix
 		w.NoSync = w.NoSync || d.Raft.NoSync
@@ -118,7 +128,7 @@ func (t *Target) Tell(line []byte) (history.Told, bool) { return t.description.l
 // Traits implements [target.TraitReporter] with what sunder has concluded, and the file does not say.
 func (t *Target) Traits() map[history.Trait]bool {
 	d := &t.description
-	if d.library == "" {
+	if d.library() == "" {
 		return nil
 	}
 	votersFromStart := d.Raft != nil && d.Raft.AllVote && d.Start != startInOrder

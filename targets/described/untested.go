@@ -15,7 +15,7 @@ func (t *Target) Unchecked() []string {
 	can := t.Can()
 	lacks := func(c capability.Name) bool { return !slices.Contains(can, c) }
 	hasKeys := !lacks(capability.KV) && d.Maelstrom == ""
-	usesRaft := d.library != "" || !lacks(capability.Leader) && !d.SingleLeader && len(d.Roles) == 0
+	usesRaft := d.library() != "" || !lacks(capability.Leader) && !d.SingleLeader && len(d.Roles) == 0
 	hasRequests := usesRaft && d.Maelstrom == ""
 
 	var missing []string
@@ -32,7 +32,7 @@ func (t *Target) Unchecked() []string {
 	note(hasRequests && d.LogKept == 0, "snapshots sent to followers (log_kept)")
 	note(hasRequests && lacks(capability.ReplaceMember), "changes of members (add, remove)")
 	note(hasRequests && d.Majority == nil && !t.MajorityServes(), "a bare majority (majority)")
-	note(usesRaft && d.library == "", "Raft's messages (raft)")
+	note(usesRaft && d.library() == "", "Raft's messages (raft)")
 	if missing == nil {
 		return nil
 	}

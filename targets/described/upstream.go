@@ -12,7 +12,7 @@ import (
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	versions, readable := t.description.releases()
 	version := versions[libraries.HashicorpRaft]
-	named := t.description.Raft != nil && t.description.library == target.HashicorpRaft
+	named := t.description.Raft != nil && t.description.library() == target.HashicorpRaft
 	if version == "" && (readable || !named) {
 		return nil, nil
 	}

@@ -75,17 +75,22 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 		return q.failover
 	}
 	return func(r *rand.Rand) []step {
-		steps := []step{begin(isolate, follower), awaitEffect, rush(leader), awaitReads, probe}
-		if v.Adapt && trimsLog(v) {
-			steps = installedSnapshot(isolate)(r)
+		steps := []step{
+			awaitAgreement, awaitLeader, castPivot, begin(isolate, follower), awaitEffect, q.settle, rush(leader), awaitReads,
 		}
-		return slices.Insert(steps, 0, awaitAgreement, awaitLeader, q.settle)
+		if v.Adapt && trimsLog(v) {
+			return append(steps, leadFromSnapshot(r, isolate)...)
+		}
+		return append(steps, probe)
 	}
 }
 
-// settle notes that the scenario has found a steady leader.
-func (q *requiredFailovers) settle(*play, *rand.Rand, fault.View) (fault.Move, bool) {
-	q.settled = true
+// settle abandons the attempt if its fault had no effect.
+func (q *requiredFailovers) settle(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	q.settled = len(v.Standing) > 0 && !v.Standing[0].Unconfirmed
+	if !q.settled {
+		p.abandon(v)
+	}
 	return fault.Move{}, true
 }
 

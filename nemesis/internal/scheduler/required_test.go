@@ -21,7 +21,8 @@ type electingCluster struct {
 	noElections time.Duration // until when the leader is never replaced
 }
 
-// run plays 28 seconds of faults. It returns when each required fault that led to a failover began, by family.
+// run plays 28 seconds of faults. It returns when each required fault that led to a failover began, by family,
+// and when the partition of a follower did.
 func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration {
 	w := &watch{swarm: newSwarm(builtIn())}
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -35,7 +36,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 	}
 
 	completed := map[string]time.Duration{}
-	required := map[int]bool{}
+	required := map[int]string{}
 	lead := "n1"
 	var writes uint64
 	var heard time.Duration
@@ -70,9 +71,10 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 
 		m := w.Next(r, v)
 		for _, f := range v.Standing {
-			if required[f.ID] && slices.Contains(m.Heal, f.ID) && (c.leaderless || f.Fault.Nodes[0] != lead) {
-				require.NotContains(t, completed, f.Fault.Family, "once is enough")
-				completed[f.Fault.Family] = f.Since
+			if required[f.ID] != "" && slices.Contains(m.Heal, f.ID) && !f.Unconfirmed &&
+				(c.leaderless || f.Fault.Nodes[0] != lead) {
+				require.NotContains(t, completed, required[f.ID], "once is enough")
+				completed[required[f.ID]] = f.Since
 			}
 		}
 		v = afterHealing(v, m.Heal)
@@ -83,8 +85,13 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 			f := fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed}
 			if w.playing != nil && w.candidate == nil {
 				require.Empty(t, v.Standing)
-				require.True(t, c.leaderless || f.Fault.Nodes[0] == lead && rushed == lead)
-				required[id] = true
+				required[id] = f.Fault.Family
+				if w.required.current.role == follower {
+					required[id] = follower
+					require.True(t, c.leaderless || f.Fault.Nodes[0] != lead)
+				} else {
+					require.True(t, c.leaderless || f.Fault.Nodes[0] == lead && rushed == lead)
+				}
 				f.Unconfirmed = len(required) <= c.unconfirmed
 			}
 			v.Standing = append(v.Standing, f)
@@ -94,7 +101,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 	return completed
 }
 
-func TestEverySeedHasBothFailovers(t *testing.T) {
+func TestEverySeedHasBothFailoversAndAFollowerPartition(t *testing.T) {
 	for name, c := range map[string]electingCluster{
 		"fast":        {election: 100 * time.Millisecond},
 		"medium":      {election: 400 * time.Millisecond},
@@ -108,7 +115,7 @@ func TestEverySeedHasBothFailovers(t *testing.T) {
 			crashFirst := map[bool]bool{}
 			for seed := range uint64(15) {
 				began := c.run(t, seed)
-				require.Len(t, began, 2, "seed %d", seed)
+				require.Len(t, began, 3, "seed %d", seed)
 				crashFirst[began["kill"] < began["partition"]] = true
 			}
 			require.Len(t, crashFirst, 2, "the seed decides the order")

@@ -18,7 +18,7 @@ func restoredCandidates(c Catalogue, v fault.View) (parts []candidate) {
 		return nil
 	}
 	if trimsLog(v) {
-		parts = append(parts, candidate{scenario: installedSnapshot(cutAway), weight: 6})
+		parts = append(parts, candidate{scenario: installedSnapshot, weight: 6})
 	}
 	if c.supports(v, "kill") && (trimsLog(v) || c.supports(v, "snapshot")) {
 		parts = append(parts, candidate{scenario: reloadedSnapshot, weight: 4})
@@ -28,13 +28,13 @@ func restoredCandidates(c Catalogue, v fault.View) (parts []candidate) {
 
 // installedSnapshot keeps a running follower away until it needs a snapshot, which replaces a state that is not empty
 // (Raft §7).
-func installedSnapshot(away action) scenario {
-	return func(r *rand.Rand) []step {
-		return []step{
-			castPivot, begin(away, follower), awaitEffect, rush(leader), awaitReads, awaitTrimmed,
-			heal(away, follower), awaitInstalled, sleep(r, 0.5, 1), lead,
-		}
-	}
+func installedSnapshot(r *rand.Rand) []step {
+	return append([]step{castPivot, begin(cutAway, follower), awaitEffect}, leadFromSnapshot(r, cutAway)...)
+}
+
+// leadFromSnapshot is the part of that scenario after the cut.
+func leadFromSnapshot(r *rand.Rand, away action) []step {
+	return []step{awaitTrimmed, heal(away, follower), awaitInstalled, sleep(r, 0.5, 1), lead}
 }
 
 // reloadedSnapshot restarts a follower from its own snapshot, which it has taken under load.

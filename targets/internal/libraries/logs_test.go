@@ -1,0 +1,63 @@
+package libraries
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func TestClaims(t *testing.T) {
+	for _, c := range []struct {
+		logs       *Logs
+		line, term string
+	}{
+		{HashicorpRaftLogs, "2027-01-03T08:21:21.775Z [INFO]  raft: election won: term=12 tally=1", "12"},
+		{HashicorpRaftLogs, `{"@level":"info","@message":"election won","@module":"raft","tally":2,"term":7}`, "7"},
+		{HashicorpRaftLogs, `INFO	election won	{"term": 7, "tally": 2}`, "7"},
+		{HashicorpRaftLogs, "[INFO]  raft: election won: tally=2", ""},
+		{HashicorpRaftLogs, "term=3 election won: last-term=2", ""},
+		{EtcdRaftLogs, "2027/01/03 08:21:21 INFO: 1f became leader at term 9", "9"},
+		{EtcdRaftLogs, "2027/01/03 08:21:21 INFO: raft.node: 2 elected leader 1f at term 9", ""},
+	} {
+		term := ""
+		if groups := c.logs.Claim.FindStringSubmatch(c.line); groups != nil {
+			term = groups[1]
+		}
+		require.Equal(t, c.term, term, c.line)
+	}
+}
+
+func TestSteps(t *testing.T) {
+	for logs, lines := range map[*Logs]map[string]history.Told{
+		HashicorpRaftLogs: {
+			"raft: initial configuration: index=0 servers=[]":                 {What: history.ToldStarted},
+			"raft: pre-vote successful, starting election: term=2 tally=1":    {What: history.ToldCandidate, Term: 2},
+			`raft: entering follower state: follower="Node at 10.0.0.1:7001"`: {What: history.ToldFollower},
+			"raft: installing snapshot on: peer=n3 id=7-8787-17989 size=782":  {What: history.ToldSendsSnapshot},
+			"raft: Installed remote snapshot":                                 {What: history.ToldInstalledSnapshot},
+			"raft: entering candidate state: term=3":                          {},
+		},
+		EtcdRaftLogs: {
+			"INFO: newRaft 1 [peers: [1,2,3], term: 0, commit: 1]": {What: history.ToldStarted},
+			"INFO: 1 became candidate at term 2":                   {What: history.ToldCandidate, Term: 2},
+			"INFO: 1 became pre-candidate at term 1":               {},
+			"INFO: 2 became follower at term 2":                    {What: history.ToldFollower, Term: 2},
+
+			"2 [logterm: 1, index: 1, vote: 0] cast MsgVote for 1 [logterm: 1, index: 1] at term 2": {
+				What: history.ToldVote, Term: 2,
+			},
+			"3 [commit: 900, lastindex: 900, lastterm: 2] restored snapshot [index: 900, term: 2]": {
+				What: history.ToldInstalledSnapshot,
+			},
+		},
+		nil: {"raft: Installed remote snapshot": {}},
+	} {
+		for line, want := range lines {
+			told, ok := logs.Tell([]byte(line))
+			require.Equal(t, want, told, line)
+			require.Equal(t, want.What != "", ok, line)
+		}
+	}
+}
