@@ -75,6 +75,9 @@ func ParseAlarm(line []byte) (what string, ok bool) {
 	if bytes.HasPrefix(line, []byte("thread '")) && bytes.Contains(line, []byte(" panicked at ")) { // Rust
 		return "panic", true
 	}
+	if bytes.HasPrefix(line, []byte("thread '")) && bytes.Contains(line, []byte(" has overflowed its stack")) {
+		return "fatal error", true
+	}
 	for _, a := range alarmInfixes {
 		if bytes.Contains(line, []byte(a.text)) {
 			return a.kind, true

@@ -17,6 +17,7 @@ func TestAlarm(t *testing.T) {
 		"2026/12/21 10:00:00 http: panic serving 127.0.0.1:4711: runtime error": "panic",
 		"thread 'main' (4711) panicked at src/main.rs:7:5:":                     "panic",
 		"thread 'tokio-runtime-worker' panicked at src/store.rs:7:5:":           "panic",
+		"thread 'main' (19464) has overflowed its stack":                        "fatal error",
 		`{"level":"info","msg":"no panic: all is well"}`:                        "",
 		"": "",
 	} {

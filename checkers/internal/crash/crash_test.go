@@ -34,6 +34,8 @@ func TestVariant(t *testing.T) {
 		{"panic", "12:00 http: panic serving 10.0.0.1:80: no such lease", "", "a.b", "no-such-lease/a-b"},
 		{"fatal error", "fatal error: concurrent map writes", "", "a.b", "fatal-error-concurrent-map-writes/a-b"},
 		{"panic", "thread 'w' panicked at src/raft.rs:1:2:", "assertion failed: a <= b", "raft.rs", "assertion-failed-a-b/raft-rs"},
+		{"fatal error", "thread 'main' (19464) has overflowed its stack", "", "", "thread-has-overflowed-its-stack"},
+		{"fatal error", "thread 'worker-3' has overflowed its stack", "", "", "thread-has-overflowed-its-stack"},
 		{history.AlarmException, "KeyError: 'orders'", "", "store.get", "keyerror/store-get"},
 		{history.AlarmException, "java.lang.RuntimeException: x", "java.io.EOFException", "Log.read", "eofexception/log-read"},
 		{"data race (a.Get and b.Put)", "WARNING: DATA RACE between", "", "", "warning-data-race/a-get-and-b-put"},
@@ -102,6 +104,8 @@ func TestCause(t *testing.T) {
 		serving = "http: panic serving 10.0.0.1:80: oh"
 		rust    = "thread 'w' panicked at src/raft.rs:1:2:"
 		fatal   = `{"level":"fatal","msg":"no revision"}`
+		deep    = "thread 'main' (19464) has overflowed its stack"
+		aborts  = "fatal runtime error: stack overflow, aborting"
 	)
 	exit := func(index int, at time.Duration, log ...string) history.Said[history.Exit] {
 		return history.Said[history.Exit]{Index: index, Node: "n1", At: at, What: history.Exit{Log: log}}
@@ -118,6 +122,7 @@ func TestCause(t *testing.T) {
 		"the fatal one of two":  {[]string{serving, "panic: no"}, []history.Said[history.Exit]{exit(5, time.Second)}, "panic: no"},
 		"a fatal line":          {[]string{fatal}, []history.Said[history.Exit]{exit(5, 1, fatal, "more")}, fatal},
 		"a thread, and the end": {[]string{rust}, []history.Said[history.Exit]{exit(5, 1, "note: run with `RUST_BACKTRACE=1`")}, rust},
+		"a stack overflow":      {[]string{deep}, []history.Said[history.Exit]{exit(5, 1, deep, aborts)}, deep},
 		"only a thread":         {[]string{rust}, []history.Said[history.Exit]{exit(5, 1, rust, "out of luck")}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -65,13 +65,17 @@ func (r *Reader) End() Stack {
 }
 
 // Exceptions follows the exceptions that a Python or Java program prints. A program may print one and go on, so an
-// exception is a crash only if the output ends with it. The zero value has read nothing.
+// exception is a crash only if it ends the output or the main thread. The zero value has read nothing.
 type Exceptions struct {
 	report
 	// name is the line that names the exception, and is empty while that is still to come.
 	name string
-	// passed says that the program has logged something else since.
-	passed bool
+	// passed says that the program has logged something else since, and main that the exception has reached the top of
+	// the main thread.
+	passed, main bool
+	// grouped says that the report is of a Python exception group. Its first member stands for it, since the others may
+	// be consequences. firstEnded says that this member has been read.
+	grouped, firstEnded bool
 	// chained says that the next traceback is of an exception that this one has led to. ignored says that it is of one
 	// that Python has ignored, as in a destructor.
 	chained, ignored bool
@@ -80,11 +84,22 @@ type Exceptions struct {
 var (
 	pythonException = regexp.MustCompile(`^[A-Za-z_][\w.]*(: |$)`)
 	pythonChain     = regexp.MustCompile(`^(The above exception was the direct cause|During handling of the above)`)
+	groupMargin     = regexp.MustCompile(`^ +(\| ?|\+-.*)`)
 )
 
 // Add reads the next line, and reports whether it is a part of the exception.
 func (e *Exceptions) Add(line []byte) (isPart bool) {
 	line = bytes.TrimSuffix(line, []byte("\r"))
+	inGroup := e.grouped && groupMargin.Match(line)
+	if inGroup {
+		e.firstEnded = e.firstEnded || bytes.HasPrefix(bytes.TrimSpace(line), []byte("+--"))
+		if e.firstEnded {
+			return !e.passed
+		}
+		line = groupMargin.ReplaceAll(line, nil)
+	}
+	inMainGroup := inGroup && e.main
+
 	isPython := bytes.HasSuffix(line, []byte(pythonHeader))
 	indented := len(line) == 0 || line[0] == ' ' || line[0] == '\t'
 	switch {
@@ -97,6 +112,7 @@ func (e *Exceptions) Add(line []byte) (isPart bool) {
 	case bytes.HasPrefix(line, []byte(javaHeader)):
 		*e = Exceptions{}
 		_, e.name, _ = strings.Cut(string(line[len(javaHeader):]), `" `)
+		e.main = bytes.HasPrefix(line, []byte(javaHeader+`main"`))
 	case isPython && e.chained:
 		e.name = ""
 		e.chained = false
@@ -107,6 +123,9 @@ func (e *Exceptions) Add(line []byte) (isPart bool) {
 	case pythonChain.Match(line):
 		e.chained = true
 		e.passed = false
+		if e.firstEnded { // released signatures name what a group has led to by its message alone
+			e.lines = e.lines[:1]
+		}
 	case e.name == "" && pythonException.Match(line):
 		e.name = string(line)
 		e.passed = false
@@ -120,14 +139,22 @@ func (e *Exceptions) Add(line []byte) (isPart bool) {
 		}
 		return false
 	}
+
+	if isPython {
+		e.grouped = inGroup || bytes.HasPrefix(line, []byte("  + Exception Group "))
+		e.firstEnded = false
+		e.main = inMainGroup
+	}
+	e.main = e.main || bytes.HasSuffix(line, []byte(", in <module>"))
 	e.add(line)
-	return true
+	return !e.passed
 }
 
 // Last returns the exception with which the output ends: the line that names it, and its stack. The line is empty if
-// there is none. After an exception of Java's main thread, the program may still log how it shuts down.
+// there is none. After an exception of the main thread, other lines may follow: the rest of its message, its notes, or
+// how the program shuts down.
 func (e *Exceptions) Last() (name string, s Stack) {
-	if e.name == "" || e.passed && !strings.HasPrefix(e.lines[0], javaHeader+`main"`) {
+	if e.name == "" || e.passed && !e.main {
 		return "", Stack{}
 	}
 	return e.name, Parse(e.lines)

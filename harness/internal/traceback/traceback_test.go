@@ -1,6 +1,8 @@
 package traceback
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -123,19 +125,35 @@ func TestExceptions(t *testing.T) {
 	const (
 		other   = "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\nKeyError: 1"
 		decoder = "json.decoder.JSONDecodeError: Expecting"
+		gap     = "AssertionError: the log has a gap"
 	)
+	printed := func(kind string) string { // by Python 3.11, for "testdata/store.py KIND"
+		text, err := os.ReadFile(filepath.Join("testdata", kind+".txt"))
+		require.NoError(t, err)
+		return string(text)
+	}
 	deep := strings.Replace(pythonReport, "    serve()\n", strings.Repeat("  File \"a.py\", line 1, in f\n", 2*maxLines), 1)
 	for name, tt := range map[string]struct{ output, exception, detail, top string }{
-		"Python":          {"started\n" + pythonReport + "\n", decoder, "", "store.get"},
-		"Windows":         {strings.ReplaceAll(pythonReport, "\n", "\r\n"), decoder, "", "store.get"},
-		"an earlier one":  {other + "\n" + pythonReport, decoder, "", "store.get"},
-		"chained":         {other + "\n\nDuring handling of the above exception:\n\n" + pythonReport, decoder, "KeyError: 1", "a.f"},
-		"in a destructor": {pythonReport + "\nException ignored in: <function f>\n" + other, decoder, "", "store.get"},
-		"recursion":       {deep, decoder, "", "store.get"},
-		"Java":            {javaReport + "\nshutting down", "java.lang.RuntimeException: cannot apply", "java.lang.NullPointerException: no key", "Store.lambda$get"},
-		"a Java thread":   {output: strings.Replace(javaReport, "main", "worker", 1) + "\nserving"},
-		"it went on":      {output: pythonReport + "\nserving"},
-		"a plain log":     {output: "KeyError: 1"},
+		"Python":              {"started\n" + pythonReport + "\n", decoder, "", "store.get"},
+		"Windows":             {strings.ReplaceAll(pythonReport, "\n", "\r\n"), decoder, "", "store.get"},
+		"an earlier one":      {other + "\n" + pythonReport, decoder, "", "store.get"},
+		"chained":             {other + "\n\nDuring handling of the above exception:\n\n" + pythonReport, decoder, "KeyError: 1", "a.f"},
+		"in a destructor":     {pythonReport + "\nException ignored in: <function f>\n" + other, decoder, "", "store.get"},
+		"recursion":           {deep, decoder, "", "store.get"},
+		"Java":                {javaReport + "\nshutting down", "java.lang.RuntimeException: cannot apply", "java.lang.NullPointerException: no key", "Store.lambda$get"},
+		"a Java thread":       {output: strings.Replace(javaReport, "main", "worker", 1) + "\nserving"},
+		"it went on":          {output: other + "\nserving"},
+		"it went on for long": {output: pythonReport + strings.Repeat("\nserving", maxStrayLines+1)},
+		"a logged group":      {output: strings.Replace(printed("group"), "<module>", "serve", 1) + "serving"},
+		"several lines":       {printed("lines"), gap, "", "store.check"},
+		"a note":              {printed("note"), gap, "", "store.check"},
+		"a task group":        {printed("group") + "shutting down", gap, "", "store.check"},
+		"nested groups":       {printed("nested"), gap, "", "store.check"},
+		"a chain in a group":  {printed("chain"), "RuntimeError: cannot apply", gap, "store.check"},
+		"a group of values":   {printed("plain"), "ExceptionGroup: two", "", "store.<module>"},
+		"after a group":       {printed("after"), "RuntimeError: stop", "", ""},
+		"a second group":      {printed("plain") + printed("group"), gap, "", "store.check"},
+		"a plain log":         {output: "KeyError: 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var e Exceptions
@@ -149,8 +167,19 @@ func TestExceptions(t *testing.T) {
 			}
 			require.Contains(t, exception, tt.exception)
 			require.Equal(t, tt.detail, stack.Detail)
-			require.Equal(t, tt.top, stack.Frames[0])
+			require.Equal(t, tt.top, append(stack.Frames, "")[0])
 		})
+	}
+}
+
+// The observer dates an exception by its last part, so a later line must not make it look recent.
+func TestLaterLinesAreNoPartOfAnException(t *testing.T) {
+	var e Exceptions
+	for line := range strings.SplitSeq(pythonReport, "\n") {
+		require.True(t, e.Add([]byte(line)))
+	}
+	for _, line := range []string{"serving", "", "  on port 80"} {
+		require.False(t, e.Add([]byte(line)), line)
 	}
 }
 
