@@ -287,6 +287,10 @@ func (all Families) parseStream(list string) (fault.Stream, error) {
 }
 
 func parseRhythm(text string) (hold, rest time.Duration, when *fault.Trigger, err error) {
+	if strings.Contains(text, ",") {
+		return 0, 0, nil, errors.New("a stream has one timing, at its end; write a,b=1s/1s to alternate two faults, or " +
+			"a=1s/1s+b=2s/1s to overlap them")
+	}
 	parts := strings.SplitN(text, "/", 3)
 	if len(parts) > 1 {
 		hold, err = time.ParseDuration(parts[0])

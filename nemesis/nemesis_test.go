@@ -104,14 +104,16 @@ func TestParse(t *testing.T) {
 	}
 
 	for spec, want := range map[string]string{
-		"":                  "no nemesis is named",
-		"earthquake":        `unknown nemesis "earthquake"; choose from ` + strings.Join(Default().Names(), ", "),
-		"partition:square":  `partition has no variant "square"; choose from isolate`,
-		"partition@nobody":  `partition has no target selector "nobody"`,
-		"kill:halves":       "kill has no variant to choose",
-		"kill=1s":           `timing "1s" is not of the form hold/rest`,
-		"kill=1s/1s/soon":   `trigger "soon": unknown event`,
-		"kill=often/seldom": "is not of the form hold/rest",
+		"":                       "no nemesis is named",
+		"earthquake":             `unknown nemesis "earthquake"; choose from ` + strings.Join(Default().Names(), ", "),
+		"partition:square":       `partition has no variant "square"; choose from isolate`,
+		"partition@nobody":       `partition has no target selector "nobody"`,
+		"kill:halves":            "kill has no variant to choose",
+		"kill=1s":                `timing "1s" is not of the form hold/rest`,
+		"kill=1s/1s/soon":        `trigger "soon": unknown event`,
+		"kill=1s/1s,pause=1s/1s": "a stream has one timing",
+		"kill=1s/1s,pause":       "a stream has one timing",
+		"kill=often/seldom":      "is not of the form hold/rest",
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)
 		require.ErrorContains(t, err, want, spec)
