@@ -28,6 +28,23 @@ cas:
   failed_if: search($.error, "^not leader") || $ == "not leader"
 `
 
+func TestAnUnlistedSuccessNamesItsRemedy(t *testing.T) {
+	d, err := Parse("db.yaml", []byte(byBody))
+	require.NoError(t, err)
+	for _, tt := range []struct {
+		request *Request
+		code    int
+		want    string
+	}{
+		{&d.Write, 204, "204: no (if that means success, add `ok: [204]` to the request)"},
+		{&d.Write, 500, "500: no"},
+		{d.CAS, 200, "200: no"}, // the status is listed, but no condition holds
+	} {
+		_, err := d.classify(tt.request, Call{}, tt.code, []byte("no"))
+		require.EqualError(t, err, tt.want)
+	}
+}
+
 func TestOutcomesByBody(t *testing.T) {
 	var code int
 	var answer string
