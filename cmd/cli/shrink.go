@@ -119,6 +119,9 @@ func (f *shrinkFlags) print(w io.Writer, r reproducer.Result) {
 	if len(r.Doubtful) > 0 {
 		out.Item("Perhaps not necessary: ", strings.Join(r.Doubtful, ", ")+".")
 	}
+	if len(r.Untried) > 0 {
+		out.Item("Not tried without: ", strings.Join(r.Untried, ", ")+".")
+	}
 	fmt.Fprintln(w, "report of a try:", filepath.Join(r.Hit.Dir, reports.HTMLFile))
 	fmt.Fprintln(w, "for maintainers:", filepath.Join(f.out, bugreport.File))
 	fmt.Fprintln(w, "to test a fix:   sunder repeat", child.Quote(path))

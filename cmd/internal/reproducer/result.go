@@ -20,8 +20,9 @@ type Result struct {
 	Reproducer
 	// Hit is a try of it that has shown the finding. It is zero if nothing has reproduced that.
 	Hit Try
-	// Doubtful names the parts that remain, although no try has shown that they are necessary.
-	Doubtful []string
+	// Doubtful names the parts that remain, although the finding has also shown without them. Untried names those
+	// without which no try was judged.
+	Doubtful, Untried []string
 	// Made counts all tries.
 	Made int
 

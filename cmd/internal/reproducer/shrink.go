@@ -216,11 +216,13 @@ func (s *shrinking) result() Result {
 	for _, smaller := range s.reductions() {
 		switch record := cmp.Or(s.without[smaller.id], &tally{}); {
 		case smaller.part == "":
-		case record.hits > 0 || record.tries == 0:
+		case record.hits > 0:
 			r.Doubtful = append(r.Doubtful, smaller.part)
 		case record.judged > 0:
 			without := Rate{Tries: record.judged}
 			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, without))
+		default:
+			r.Untried = append(r.Untried, smaller.part)
 		}
 	}
 	return r

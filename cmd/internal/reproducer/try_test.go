@@ -291,6 +291,7 @@ func TestShrinkKeepsWhatIsNecessary(t *testing.T) {
 		"--target-flag b; without, it showed in 0 of 2 tries",
 	}, r.Necessary)
 	require.Empty(t, r.Doubtful)
+	require.Empty(t, r.Untried)
 }
 
 func TestShrinkKeepsItsBudget(t *testing.T) {
@@ -300,7 +301,8 @@ func TestShrinkKeepsItsBudget(t *testing.T) {
 	require.LessOrEqual(t, took, s.Budget)
 	require.Equal(t, "5 of 5 tries", r.Rate.String())
 	require.True(t, r.IsMeasured())
-	require.Contains(t, r.Doubtful, "--tls")
+	require.Contains(t, r.Untried, "--tls")
+	require.NotContains(t, r.Doubtful, "--tls")
 
 	r, took, err = shrinkInBubble(t, s, time.Hour, func(Flags, []string) time.Duration { return 0 })
 	require.NoError(t, err)
