@@ -167,7 +167,7 @@ func briefSettings(t history.Test) string {
 		text = "those of the running cluster"
 	case file != "" || fromFile:
 		text = "yours, from " + cmp.Or(file, "a file") + ", adapted to the test cluster"
-	case slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(t.Options["target"])):
+	case slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(strings.TrimSuffix(t.Options["target"], "+race"))):
 		text = "those of the target file " + filepath.Base(t.Options["target"])
 	default:
 		text = "the target's test settings, not yours"

@@ -25,7 +25,6 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/programs"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -146,7 +145,7 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 		}
 	}
 
-	s.Prepare = func(ctx context.Context) ([]string, error) { return f.prepareServers(ctx, s, say) }
+	s.Prepare = func(ctx context.Context) (search.RaceRuns, error) { return f.prepareServers(ctx, s, say) }
 	s.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
 	s.Ended = func(r search.Run) { printSearchRun(s.Say, r) }
 	s.Show = display(cmd, s.Out, f.format)
@@ -183,20 +182,20 @@ func (f *searchFlags) identify(ctx context.Context, s search.Search, say io.Writ
 }
 
 // prepareServers implements [search.Search].Prepare.
-func (f *searchFlags) prepareServers(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
+func (f *searchFlags) prepareServers(ctx context.Context, s search.Search, say io.Writer) (search.RaceRuns, error) {
 	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin), say); err != nil {
 		if ctx.Err() == nil {
 			printError(say, err) // the result has the compiler's messages on one line
 		}
-		return nil, err
+		return search.RaceRuns{}, err
 	}
-	raceArgs, err := f.prepareRace(ctx, s, say)
+	race, err := f.prepareRace(ctx, s, say)
 	if err != nil {
 		fmt.Fprintf(say, "No run will use the race detector: %s\n", console.OneLine(err.Error()))
 	}
 	fmt.Fprintf(say, "Searching %s for %s with seed %d. The results are in %s.\n", s.Target, s.Budget, s.Seed, s.Out)
 	fmt.Fprint(say, f.jobsHint)
-	return raceArgs, nil
+	return race, nil
 }
 
 // inspect prints once the warnings about the settings that the user gave. It returns their working tree, or nil.
@@ -211,38 +210,52 @@ func (f *searchFlags) inspect(args []string, say io.Writer) (*spec.Source, error
 	return p.Source, targetset.Close(p.Test.Target)
 }
 
-// raceBudget is the least budget for which a second build of the server, with the race detector, is worth its time.
+// raceBudget is the least budget for which a second build of a large server, with the race detector, is worth its time.
 const raceBudget = 30 * time.Minute
 
-// prepareRace builds the server with the race detector, and returns the arguments that select it. They are nil if the
-// search is short, or if its server has no such edition.
-func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
-	if s.Budget < raceBudget || f.ofRuns.Changed("bug") || f.ofRuns.Changed("threshold") { // it is several times slower
-		return nil, nil
+// prepareRace builds the server with the race detector, and returns the runs that use it. There are none if the search
+// is short, or if its server has no such edition.
+func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) (search.RaceRuns, error) {
+	server := f.ofRuns.Lookup("target").Value.String()
+	runs := search.RaceRuns{First: 10, Every: 10}
+	leastBudget := raceBudget
+	if f.targets().IsFile(server) { // it builds sooner, and its own code has seldom met the detector under faults
+		runs = search.RaceRuns{First: 2, Every: 4}
+		leastBudget = 2 * s.TimeLimit
 	}
-	race, err := f.raceArgs(f.ofRuns.Lookup("target").Value.String(), s.Pin != nil)
-	if race == nil {
-		return nil, err
+	if s.Budget < leastBudget || f.ofRuns.Changed("bug") {
+		return search.RaceRuns{}, nil
 	}
-	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say); err != nil {
-		return nil, err
+
+	var err error
+	if runs.Args, err = f.raceArgs(server, s.Pin != nil); runs.Args == nil {
+		return search.RaceRuns{}, err
 	}
-	return race, nil
+	if f.ofRuns.Changed("threshold") {
+		return search.RaceRuns{}, errors.New("it makes the server several times slower, which --threshold would measure")
+	}
+	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, runs.Args), say); err != nil {
+		return search.RaceRuns{}, err
+	}
+	return runs, nil
 }
 
-// raceArgs returns the arguments that select the race detector for a value of --target, or nil if none do.
+// raceArgs returns the arguments that add the race detector to a value of --target, or nil if none do.
 func (a app) raceArgs(server string, fromSource bool) ([]string, error) {
 	name, versions, entry, err := a.targets().Find(server)
 	if err != nil || entry.Recipe == nil || strings.Contains(versions[0], "+") || len(versions) > 1 {
 		return nil, err
 	}
-	if entry.Version == "" { // a target file decides for all runs
+	if a.targets().IsFile(server) && !entry.Recipe("").Race {
+		return []string{"--target=" + server + targetset.RaceSuffix}, nil
+	}
+	if entry.Version == "" {
 		return nil, nil
 	}
 	if fromSource {
 		versions[0] = programs.SourceEdition
 	}
-	return []string{fmt.Sprintf("--target=%s@%s+%s", name, versions[0], target.RaceEdition)}, nil
+	return []string{"--target=" + name + "@" + versions[0] + targetset.RaceSuffix}, nil
 }
 
 // plan validates the flags, and returns the search.

@@ -12,9 +12,55 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
+
+func TestTheRaceDetectorOfATargetFile(t *testing.T) {
+	const requests = "read: {method: GET, path: /}\nwrite: {method: PUT, path: /}\n"
+	a := app{Catalogue: Default()}
+	for _, tt := range []struct {
+		server, suffix string
+		isAdded        bool
+		err            string
+	}{
+		{server: "build: {package: .}", isAdded: true},
+		{server: "build: {package: .}", suffix: "+race"},
+		{server: "build: {package: ., race: true}"},
+		{server: "program: sh"},
+		{server: "program: sh", suffix: "+race", err: "+race needs the field build"},
+	} {
+		t.Run(tt.server+tt.suffix, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "kv.yaml")
+			require.NoError(t, os.WriteFile(file, []byte(requests+tt.server), 0o644))
+			args, err := a.raceArgs(file+tt.suffix, true)
+			if tt.err != "" {
+				require.ErrorContains(t, err, tt.err)
+				return
+			}
+			require.NoError(t, err)
+			if !tt.isAdded {
+				require.Nil(t, args)
+				return
+			}
+			require.Equal(t, []string{"--target=" + file + "+race"}, args)
+
+			example := tracking.Example{Raced: true, Settings: map[string]string{"seed": "5"}}
+			run, err := a.repeatOf(example, t.TempDir(), []string{"--target=" + file})
+			require.NoError(t, err)
+			p, err := a.planOf(run.Reproducer.Args(""))
+			require.NoError(t, err)
+			require.True(t, p.Source.Recipe.Race, "a night's repeat has the detector")
+
+			for _, seed := range []string{"1", "2", "3", "4", "5"} {
+				p, err := a.planOf([]string{args[0], "--profile=search", "--seed=" + seed})
+				require.NoError(t, err)
+				require.LessOrEqual(t, p.Test.Nodes, 3)
+			}
+		})
+	}
+}
 
 func TestSearchRefusesBadFlags(t *testing.T) {
 	for args, want := range map[string]string{

@@ -37,7 +37,7 @@ func (e *entry) addReproducer(rules Rules, common, own reproducer.Flags) (map[st
 	needsRace := slices.Contains(file.Needs, string(checking.RaceDetector)) && strings.Contains(file.Target, "+race")
 	for _, target := range e.Target {
 		if needsRace && !strings.Contains(target, "+race") {
-			return nil, fmt.Errorf("it needs the race detector, which %s lacks; add +race to its version", target)
+			return nil, fmt.Errorf("it needs the race detector, which %s lacks; add +race to its version or its path", target)
 		}
 		if r, err = file.For(given.Merge(reproducer.Flags{"target": target})); err != nil {
 			break

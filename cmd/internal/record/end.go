@@ -240,7 +240,7 @@ func (e *End) noteOptions(dir string, s reports.Summary) {
 		isBuiltIn := flag == "target" && tracking.TargetOf(options[flag]) == tracking.TargetOf(s.Target)
 		isServerFile := runflag.Has(flag, runflag.Server) && options[flag] != "" && !isBuiltIn
 		if path, err := filepath.Abs(options[flag]); err == nil && isServerFile {
-			e.Deployment += " " + path
+			e.Deployment += " " + strings.TrimSuffix(path, "+race") // the detector changes no setting
 		}
 	}
 	if e.Status != reports.Failed || len(e.Violations) == 0 {

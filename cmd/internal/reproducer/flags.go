@@ -143,7 +143,8 @@ func (f Flags) locate(dir string) Flags {
 		if f[name] == "" || isBuiltIn {
 			continue
 		}
-		paths := strings.Split(f[name], ",")
+		value, suffix := targetset.SplitFile(f[name])
+		paths := strings.Split(value, ",")
 		for i, path := range paths {
 			for above := top; !exists(paths[i]) && above != filepath.Dir(above); above = filepath.Dir(above) {
 				if found := filepath.Join(above, path); !filepath.IsAbs(path) && exists(found) {
@@ -151,7 +152,7 @@ func (f Flags) locate(dir string) Flags {
 				}
 			}
 		}
-		f = f.with(name, strings.Join(paths, ","))
+		f = f.with(name, strings.Join(paths, ",")+suffix)
 	}
 	return f
 }

@@ -123,6 +123,11 @@ func TestPathsNeedNoWorkingDirectory(t *testing.T) {
 	require.Equal(t, target, r.Target)
 	require.Equal(t, "missing.yaml", r.Flags["accept"], "the run names what it cannot find")
 
+	raced, err := Read(writeFile(t, filepath.Join(top, "tests", File), "finding: a/b\ntarget: kv.yaml+race"))
+	require.NoError(t, err)
+	require.Equal(t, target+"+race", raced.Target)
+	require.Len(t, raced.Starts(), 1)
+
 	writeFile(t, "kv.yaml", "")
 	r, err = Read(path)
 	require.NoError(t, err)

@@ -48,9 +48,8 @@ type Search struct {
 	Flags func(options map[string]string) reproducer.Flags
 	// Shrinker makes the reproducers of findings. It lacks its runner.
 	Shrinker reproducer.Shrinker
-	// Prepare, if set, builds the server before the budget begins. It may return arguments that select a build with the
-	// race detector, for one run in raceOneIn.
-	Prepare func(context.Context) (raceArgs []string, err error)
+	// Prepare, if set, builds the server before the budget begins.
+	Prepare func(context.Context) (RaceRuns, error)
 
 	// Out is the directory of the search. Earlier, if set, is a ledger to continue from, besides the one in Out.
 	Out     string
@@ -94,11 +93,19 @@ type Run struct {
 	Totals ledger.Sample
 }
 
-const (
-	raceOneIn = 10
-	// usualSlack is how long a run outlasts its load, until that has been measured.
-	usualSlack = 10 * time.Second
-)
+// RaceRuns are the runs that get Args, which select a build with the race detector: run number First, counted from 1,
+// and then one in Every. The zero value has none.
+type RaceRuns struct {
+	Args         []string
+	First, Every int
+}
+
+func (r RaceRuns) has(number int) bool {
+	return r.Args != nil && number >= r.First && (number-r.First)%r.Every == 0
+}
+
+// usualSlack is how long a run outlasts its load, until that has been measured.
+const usualSlack = 10 * time.Second
 
 // state is a search in progress.
 type state struct {
@@ -110,7 +117,7 @@ type state struct {
 	this     ledger.Search
 	rand     *rand.Rand
 	sizes    sizes
-	raceArgs []string
+	race     RaceRuns
 	// began is the start of the budget.
 	began time.Time
 	// earlierRuns counts the runs of earlier searches. begun and ended count those of this one, and lastKept is the
@@ -155,7 +162,7 @@ func (s Search) Run(ctx context.Context) (reports.Suite, error) {
 
 func (s *state) search(ctx context.Context) (err error) {
 	if s.Prepare != nil {
-		if s.raceArgs, err = s.Prepare(ctx); err != nil {
+		if s.race, err = s.Prepare(ctx); err != nil {
 			return err
 		}
 	}
@@ -247,14 +254,14 @@ func (s *state) isEvidence(a record.Attempt, own record.End) bool {
 
 // begin chooses the next run, and records it.
 func (s *state) begin() (a record.Attempt, args []string, err error) {
-	race := s.begun%raceOneIn == raceOneIn-1 && s.raceArgs != nil
+	race := s.race.has(s.begun + 1)
 	seed, err := s.nextSeed(race)
 	if err != nil {
 		return a, nil, err
 	}
 	args = s.argsOf(seed)
 	if race {
-		args = append(args, s.raceArgs...)
+		args = append(args, s.race.Args...)
 	}
 	a = record.Attempt{Role: record.OfSearch, Command: child.CommandLine(args)}
 	if a, err = s.dir.Begin(a, "", slices.Concat(args, s.Pin)); err != nil {

@@ -205,10 +205,35 @@ func TestTheLeastTriedSettingsComeFirst(t *testing.T) {
 	require.Contains(t, strings.Fields(calls(s)[0]), novel)
 }
 
+const raceOneIn = 10
+
+func prepareRace(context.Context) (RaceRuns, error) {
+	return RaceRuns{Args: []string{"--race"}, First: raceOneIn, Every: raceOneIn}, nil
+}
+
+func TestRaceRuns(t *testing.T) {
+	for _, tt := range []struct {
+		runs RaceRuns
+		want []int
+	}{
+		{RaceRuns{}, nil},
+		{RaceRuns{Args: []string{"--race"}, First: 2, Every: 4}, []int{2, 6, 10}},
+		{RaceRuns{Args: []string{"--race"}, First: 10, Every: 10}, []int{10}},
+	} {
+		var got []int
+		for number := 1; number <= 12; number++ {
+			if tt.runs.has(number) {
+				got = append(got, number)
+			}
+		}
+		require.Equal(t, tt.want, got)
+	}
+}
+
 func TestFailFastAndTheRaceDetector(t *testing.T) {
 	s := scripted(t.TempDir(), append(repeat("valid", 10), "log/a", "valid")...)
 	s.FailFast = true
-	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
+	s.Prepare = prepareRace
 	_, err := s.Run(t.Context())
 	require.NoError(t, err)
 	require.Len(t, calls(s), 11)
@@ -217,7 +242,7 @@ func TestFailFastAndTheRaceDetector(t *testing.T) {
 
 func TestARunWithTheRaceDetectorTakesNoTurnOfASize(t *testing.T) {
 	s := scripted(t.TempDir(), repeat("valid", raceOneIn)...)
-	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
+	s.Prepare = prepareRace
 	st, damage, err := s.open(t.Context())
 	require.NoError(t, err)
 	defer st.dir.Close()
@@ -414,7 +439,7 @@ func TestASearchThatCannotBeginLeavesNothingGreen(t *testing.T) {
 		"bad flags": func(out string) { require.NoError(t, Abandon(t.Context(), &recordtest.System{}, out, os.ErrInvalid)) },
 		"a failed build": func(out string) {
 			s := scripted(out)
-			s.Prepare = func(context.Context) ([]string, error) { return nil, os.ErrInvalid }
+			s.Prepare = func(context.Context) (RaceRuns, error) { return RaceRuns{}, os.ErrInvalid }
 			finish(t, s)
 		},
 	} {

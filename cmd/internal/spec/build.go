@@ -20,7 +20,7 @@ func release(version string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(version, "+"+target.BugsEdition), "+"+target.RaceEdition)
 }
 
-// hasRace reports whether a version names the edition with the race detector.
+// hasRace reports whether a version, or a target file, names the edition with the race detector.
 func hasRace(version string) bool {
 	return strings.HasSuffix(strings.TrimSuffix(version, "+"+target.BugsEdition), "+"+target.RaceEdition)
 }

@@ -148,7 +148,7 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	if system.Source != nil && chosen["limits"] != "" {
 		chosen["limits"] = system.Source.keptLimits(chosen["limits"])
 	}
-	if hasRace(system.Versions[0]) {
+	if hasRace(system.Versions[0]) || hasRace(s.Target) {
 		lightenForRaceDetector(chosen)
 	}
 	if s.Given["hold"] || s.Given["rest"] { // the default nemesis would ignore them

@@ -60,7 +60,8 @@ func (s *Spec) addServer(ctx context.Context, facts fingerprint.Facts, say io.Wr
 
 	switch {
 	case s.Parts.Targets.IsFile(s.Target):
-		return facts.AddTargetFile(s.Target)
+		path, _ := targetset.SplitFile(s.Target)
+		return facts.AddTargetFile(path)
 	case t.Source != nil: // the flags name any other versions
 	case t.Entry.Version == "":
 		facts[key] = ownRevision()
