@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -93,8 +94,8 @@ type Run struct {
 	Totals ledger.Sample
 }
 
-// RaceRuns are the runs that get Args, which select a build with the race detector: run number First, counted from 1,
-// and then one in Every. The zero value has none.
+// RaceRuns are the runs that get Args in place of --target, to select a build with the race detector: run number First,
+// counted from 1, and then one in Every. The zero value has none.
 type RaceRuns struct {
 	Args         []string
 	First, Every int
@@ -261,6 +262,7 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 	}
 	args = s.argsOf(seed)
 	if race {
+		args = slices.DeleteFunc(args, isTargetFlag) // a run refuses a second target file
 		args = append(args, s.race.Args...)
 	}
 	a = record.Attempt{Role: record.OfSearch, Command: child.CommandLine(args)}
@@ -275,6 +277,8 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 	s.begun++
 	return a, append(args, flag), err
 }
+
+func isTargetFlag(arg string) bool { return strings.HasPrefix(arg, "--target=") }
 
 // copyLedger gives an attempt a copy of its own, because the ledger changes. It returns the flag that names it.
 func (s *state) copyLedger(a record.Attempt) (flag string, err error) {

@@ -234,10 +234,13 @@ func TestFailFastAndTheRaceDetector(t *testing.T) {
 	s := scripted(t.TempDir(), append(repeat("valid", 10), "log/a", "valid")...)
 	s.FailFast = true
 	s.Prepare = prepareRace
+	s.Args = append(s.Args, "--target=kv.yaml")
 	_, err := s.Run(t.Context())
 	require.NoError(t, err)
 	require.Len(t, calls(s), 11)
 	require.Equal(t, 1, strings.Count(strings.Join(calls(s), " "), "--race"))
+	require.NotContains(t, calls(s)[raceOneIn-1], "--target=kv.yaml")
+	require.Contains(t, calls(s)[raceOneIn], "--target=kv.yaml")
 }
 
 func TestARunWithTheRaceDetectorTakesNoTurnOfASize(t *testing.T) {
