@@ -145,7 +145,7 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 		}
 	}
 
-	s.Prepare = func(ctx context.Context) (search.RaceRuns, error) { return f.prepareServers(ctx, s, say) }
+	s.Prepare = func(ctx context.Context) ([]string, error) { return f.prepareServers(ctx, s, say) }
 	s.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
 	s.Ended = func(r search.Run) { printSearchRun(s.Say, r) }
 	s.Show = display(cmd, s.Out, f.format)
@@ -182,20 +182,20 @@ func (f *searchFlags) identify(ctx context.Context, s search.Search, say io.Writ
 }
 
 // prepareServers implements [search.Search].Prepare.
-func (f *searchFlags) prepareServers(ctx context.Context, s search.Search, say io.Writer) (search.RaceRuns, error) {
+func (f *searchFlags) prepareServers(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
 	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin), say); err != nil {
 		if ctx.Err() == nil {
 			printError(say, err) // the result has the compiler's messages on one line
 		}
-		return search.RaceRuns{}, err
+		return nil, err
 	}
-	race, err := f.prepareRace(ctx, s, say)
+	raceArgs, err := f.prepareRace(ctx, s, say)
 	if err != nil {
 		fmt.Fprintf(say, "No run will use the race detector: %s\n", console.OneLine(err.Error()))
 	}
 	fmt.Fprintf(say, "Searching %s for %s with seed %d. The results are in %s.\n", s.Target, s.Budget, s.Seed, s.Out)
 	fmt.Fprint(say, f.jobsHint)
-	return race, nil
+	return raceArgs, nil
 }
 
 // inspect prints once the warnings about the settings that the user gave. It returns their working tree, or nil.
@@ -213,31 +213,27 @@ func (f *searchFlags) inspect(args []string, say io.Writer) (*spec.Source, error
 // raceBudget is the least budget for which a second build of a large server, with the race detector, is worth its time.
 const raceBudget = 30 * time.Minute
 
-// prepareRace builds the server with the race detector, and returns the runs that use it. There are none if the search
-// is short, or if its server has no such edition.
-func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) (search.RaceRuns, error) {
-	server := f.ofRuns.Lookup("target").Value.String()
-	runs := search.RaceRuns{First: 10, Every: 10}
+// prepareRace builds the server with the race detector, and returns the arguments that select it. They are nil if the
+// search is short, or if its server has no such edition.
+func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
 	leastBudget := raceBudget
-	if f.targets().IsFile(server) { // it builds sooner, and its own code has seldom met the detector under faults
-		runs = search.RaceRuns{First: 2, Every: 4}
+	if s.EarlyRace {
 		leastBudget = 2 * s.TimeLimit
 	}
 	if s.Budget < leastBudget || f.ofRuns.Changed("bug") {
-		return search.RaceRuns{}, nil
+		return nil, nil
 	}
-
-	var err error
-	if runs.Args, err = f.raceArgs(server, s.Pin != nil); runs.Args == nil {
-		return search.RaceRuns{}, err
+	race, err := f.raceArgs(f.ofRuns.Lookup("target").Value.String(), s.Pin != nil)
+	if race == nil {
+		return nil, err
 	}
 	if f.ofRuns.Changed("threshold") {
-		return search.RaceRuns{}, errors.New("it makes the server several times slower, which --threshold would measure")
+		return nil, errors.New("it makes the server several times slower, which --threshold would measure")
 	}
-	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, runs.Args), say); err != nil {
-		return search.RaceRuns{}, err
+	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say); err != nil {
+		return nil, err
 	}
-	return runs, nil
+	return race, nil
 }
 
 // raceArgs returns the arguments that add the race detector to a value of --target, or nil if none do.
@@ -277,6 +273,7 @@ func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
 	if f.jobsHint, err = f.checkJobs(args, cmd.Flags().Changed("jobs"), cores); err != nil {
 		return s, err
 	}
+	s.EarlyRace = f.targets().IsFile(f.ofRuns.Lookup("target").Value.String()) // a user's service builds sooner
 	s.Jobs = f.jobs
 	s.Out = f.out
 	s.Seed, s.FailFast = f.seed, f.failFast

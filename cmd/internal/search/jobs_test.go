@@ -61,7 +61,7 @@ func withJobs(t *testing.T, results ...string) (Search, *pacedSystem) {
 func TestJobsShareTheBudgetAndTheLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, sys := withJobs(t)
-		s.Prepare = prepareRace
+		s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
 		var numbers []int
 		s.Ended = func(r Run) {
 			numbers = append(numbers, r.Number)

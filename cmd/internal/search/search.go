@@ -49,8 +49,10 @@ type Search struct {
 	Flags func(options map[string]string) reproducer.Flags
 	// Shrinker makes the reproducers of findings. It lacks its runner.
 	Shrinker reproducer.Shrinker
-	// Prepare, if set, builds the server before the budget begins.
-	Prepare func(context.Context) (RaceRuns, error)
+	// Prepare, if set, builds the server before the budget begins. It may return arguments that replace --target to select
+	// a build with the race detector, for one run in raceOneIn or, with EarlyRace, for runs 2, 6, 10 and so on.
+	Prepare   func(context.Context) (raceArgs []string, err error)
+	EarlyRace bool
 
 	// Out is the directory of the search. Earlier, if set, is a ledger to continue from, besides the one in Out.
 	Out     string
@@ -94,19 +96,12 @@ type Run struct {
 	Totals ledger.Sample
 }
 
-// RaceRuns are the runs that get Args in place of --target, to select a build with the race detector: run number First,
-// counted from 1, and then one in Every. The zero value has none.
-type RaceRuns struct {
-	Args         []string
-	First, Every int
-}
-
-func (r RaceRuns) has(number int) bool {
-	return r.Args != nil && number >= r.First && (number-r.First)%r.Every == 0
-}
-
-// usualSlack is how long a run outlasts its load, until that has been measured.
-const usualSlack = 10 * time.Second
+const (
+	raceOneIn      = 10
+	earlyRaceOneIn = 4
+	// usualSlack is how long a run outlasts its load, until that has been measured.
+	usualSlack = 10 * time.Second
+)
 
 // state is a search in progress.
 type state struct {
@@ -118,7 +113,7 @@ type state struct {
 	this     ledger.Search
 	rand     *rand.Rand
 	sizes    sizes
-	race     RaceRuns
+	raceArgs []string
 	// began is the start of the budget.
 	began time.Time
 	// earlierRuns counts the runs of earlier searches. begun and ended count those of this one, and lastKept is the
@@ -163,7 +158,7 @@ func (s Search) Run(ctx context.Context) (reports.Suite, error) {
 
 func (s *state) search(ctx context.Context) (err error) {
 	if s.Prepare != nil {
-		if s.race, err = s.Prepare(ctx); err != nil {
+		if s.raceArgs, err = s.Prepare(ctx); err != nil {
 			return err
 		}
 	}
@@ -255,15 +250,19 @@ func (s *state) isEvidence(a record.Attempt, own record.End) bool {
 
 // begin chooses the next run, and records it.
 func (s *state) begin() (a record.Attempt, args []string, err error) {
-	race := s.race.has(s.begun + 1)
+	isDue := s.begun%raceOneIn == raceOneIn-1
+	if s.EarlyRace {
+		isDue = s.begun%earlyRaceOneIn == 1
+	}
+	race := isDue && s.raceArgs != nil
 	seed, err := s.nextSeed(race)
 	if err != nil {
 		return a, nil, err
 	}
 	args = s.argsOf(seed)
-	if race {
-		args = slices.DeleteFunc(args, isTargetFlag) // a run refuses a second target file
-		args = append(args, s.race.Args...)
+	if race { // a run refuses a second target file
+		args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--target=") })
+		args = append(args, s.raceArgs...)
 	}
 	a = record.Attempt{Role: record.OfSearch, Command: child.CommandLine(args)}
 	if a, err = s.dir.Begin(a, "", slices.Concat(args, s.Pin)); err != nil {
@@ -277,8 +276,6 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 	s.begun++
 	return a, append(args, flag), err
 }
-
-func isTargetFlag(arg string) bool { return strings.HasPrefix(arg, "--target=") }
 
 // copyLedger gives an attempt a copy of its own, because the ledger changes. It returns the flag that names it.
 func (s *state) copyLedger(a record.Attempt) (flag string, err error) {

@@ -205,47 +205,37 @@ func TestTheLeastTriedSettingsComeFirst(t *testing.T) {
 	require.Contains(t, strings.Fields(calls(s)[0]), novel)
 }
 
-const raceOneIn = 10
-
-func prepareRace(context.Context) (RaceRuns, error) {
-	return RaceRuns{Args: []string{"--race"}, First: raceOneIn, Every: raceOneIn}, nil
-}
-
-func TestRaceRuns(t *testing.T) {
-	for _, tt := range []struct {
-		runs RaceRuns
-		want []int
-	}{
-		{RaceRuns{}, nil},
-		{RaceRuns{Args: []string{"--race"}, First: 2, Every: 4}, []int{2, 6, 10}},
-		{RaceRuns{Args: []string{"--race"}, First: 10, Every: 10}, []int{10}},
-	} {
-		var got []int
-		for number := 1; number <= 12; number++ {
-			if tt.runs.has(number) {
-				got = append(got, number)
-			}
-		}
-		require.Equal(t, tt.want, got)
-	}
-}
-
 func TestFailFastAndTheRaceDetector(t *testing.T) {
 	s := scripted(t.TempDir(), append(repeat("valid", 10), "log/a", "valid")...)
 	s.FailFast = true
-	s.Prepare = prepareRace
-	s.Args = append(s.Args, "--target=kv.yaml")
+	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
 	_, err := s.Run(t.Context())
 	require.NoError(t, err)
 	require.Len(t, calls(s), 11)
 	require.Equal(t, 1, strings.Count(strings.Join(calls(s), " "), "--race"))
-	require.NotContains(t, calls(s)[raceOneIn-1], "--target=kv.yaml")
-	require.Contains(t, calls(s)[raceOneIn], "--target=kv.yaml")
+}
+
+func TestAnEarlyRaceDetectorReplacesTheTarget(t *testing.T) {
+	s := scripted(t.TempDir(), repeat("valid", 7)...)
+	s.Args = append(s.Args, "--target=kv.yaml")
+	s.EarlyRace = true
+	s.Prepare = func(context.Context) ([]string, error) { return []string{"--target=kv.yaml+race"}, nil }
+	_, err := s.Run(t.Context())
+	require.NoError(t, err)
+
+	var raced []int
+	for i, call := range calls(s) {
+		require.Equal(t, 1, strings.Count(call, "--target="))
+		if strings.Contains(call, "+race") {
+			raced = append(raced, i+1)
+		}
+	}
+	require.Equal(t, []int{2, 6}, raced)
 }
 
 func TestARunWithTheRaceDetectorTakesNoTurnOfASize(t *testing.T) {
 	s := scripted(t.TempDir(), repeat("valid", raceOneIn)...)
-	s.Prepare = prepareRace
+	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
 	st, damage, err := s.open(t.Context())
 	require.NoError(t, err)
 	defer st.dir.Close()
@@ -442,7 +432,7 @@ func TestASearchThatCannotBeginLeavesNothingGreen(t *testing.T) {
 		"bad flags": func(out string) { require.NoError(t, Abandon(t.Context(), &recordtest.System{}, out, os.ErrInvalid)) },
 		"a failed build": func(out string) {
 			s := scripted(out)
-			s.Prepare = func(context.Context) (RaceRuns, error) { return RaceRuns{}, os.ErrInvalid }
+			s.Prepare = func(context.Context) ([]string, error) { return nil, os.ErrInvalid }
 			finish(t, s)
 		},
 	} {
