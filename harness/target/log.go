@@ -53,9 +53,10 @@ var alarmPrefixes = []struct{ text, kind string }{
 	{"# A fatal error has been detected by the Java Runtime", "fatal error"},
 }
 
-// alarmInfixes follow a timestamp (Go's HTTP server) or a process ID (sanitizers).
+// alarmInfixes follow a timestamp (Go's HTTP server), a thread's name (Rust) or a process ID (sanitizers).
 var alarmInfixes = []struct{ text, kind string }{
 	{"panic serving ", "panic"},
+	{" has overflowed its stack", "fatal error"},
 	{"ERROR: AddressSanitizer", "memory error"},
 	{"WARNING: ThreadSanitizer: data race", "data race"},
 }
@@ -74,9 +75,6 @@ func ParseAlarm(line []byte) (what string, ok bool) {
 	}
 	if bytes.HasPrefix(line, []byte("thread '")) && bytes.Contains(line, []byte(" panicked at ")) { // Rust
 		return "panic", true
-	}
-	if bytes.HasPrefix(line, []byte("thread '")) && bytes.Contains(line, []byte(" has overflowed its stack")) {
-		return "fatal error", true
 	}
 	for _, a := range alarmInfixes {
 		if bytes.Contains(line, []byte(a.text)) {

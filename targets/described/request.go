@@ -109,7 +109,6 @@ func (d *Description) classify(r *Request, data any, code int, body []byte) (out
 		}
 		return rule.outcome, nil
 	}
-
 	isListed := slices.ContainsFunc(r.rules(), func(one rule) bool { return slices.Contains(one.statuses, code) })
 	if code/100 == 2 && !isListed {
 		return "", fmt.Errorf("%w (if that means success, add `ok: [%d]` to the request)", responseError(code, body), code)

@@ -59,7 +59,7 @@ func isRaceSummary(a history.Alarm) bool { return strings.HasPrefix(a.What, data
 var (
 	// final matches the first line of a report after which the process ends.
 	final = regexp.MustCompile(`^(panic: |fatal error: |SIGSEGV: |# A fatal error )|ERROR: AddressSanitizer|` +
-		rustOverflow)
+		` has overflowed its stack`)
 	// panicNoise matches what Go's runtime adds to the value of a panic.
 	panicNoise = regexp.MustCompile(`^panic: | \[recovered.*\]$`)
 )

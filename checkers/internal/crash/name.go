@@ -57,9 +57,6 @@ func (c Crash) FormerVariants() (variants []string) {
 // rustPanic begins the first line of a panic in Rust. Its message is the detail of the stack.
 const rustPanic = "thread '"
 
-// rustOverflow matches the first line of Rust's report of a stack overflow, which has no frames.
-const rustOverflow = `^thread '.* has overflowed its stack`
-
 // text returns the message of the crash.
 func (c Crash) text() string {
 	if strings.HasPrefix(c.What.Line, rustPanic) {
@@ -85,7 +82,7 @@ var accidents = []struct {
 	{"interface-conversion", regexp.MustCompile(`interface conversion: `)},
 	{"", regexp.MustCompile(`runtime error: |^fatal error: |SIG(SEGV|BUS|ILL|FPE)|` + unmappedFault + `|` +
 		`(close of|send on) (closed|nil) channel|assignment to entry in nil map|negative WaitGroup counter|` +
-		`Java Runtime|NullPointerException|Sanitizer|` + rustOverflow)},
+		`Java Runtime|NullPointerException|Sanitizer| has overflowed its stack`)},
 }
 
 // stops reports whether the crash is a panic, an exception or a fatal error, and not a race or corruption.
