@@ -17,9 +17,8 @@ import (
 // disk is the stable storage: an append-only file of records, and their result in memory.
 type disk struct {
 	*raft.MemoryStorage
-	file   *os.File
-	voters raftpb.ConfState
-	kept   uint64 // the index of the last snapshot
+	file *os.File
+	kept uint64 // the index of the last snapshot
 }
 
 // A record is one atomic write.
@@ -35,7 +34,8 @@ const (
 	keepEntries   = 500
 )
 
-// open replays the file. All nodes start from the same snapshot, which has an empty state and lists the voters.
+// open replays the file. All nodes start from the same snapshot, which has an empty state and lists the first
+// voters. A node that joins later learns of itself from the log, or from a newer snapshot.
 func open(dir string, voters []uint64) (*disk, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
@@ -44,8 +44,8 @@ func open(dir string, voters []uint64) (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &disk{MemoryStorage: raft.NewMemoryStorage(), file: file, voters: raftpb.ConfState{Voters: voters}}
-	first := raftpb.SnapshotMetadata{ConfState: d.voters, Index: 1, Term: 1}
+	d := &disk{MemoryStorage: raft.NewMemoryStorage(), file: file, kept: 1}
+	first := raftpb.SnapshotMetadata{ConfState: raftpb.ConfState{Voters: voters}, Index: 1, Term: 1}
 	if err := d.ApplySnapshot(raftpb.Snapshot{Metadata: first}); err != nil {
 		return nil, err
 	}
@@ -120,16 +120,16 @@ func (d *disk) remember(r record) error {
 	return d.Append(r.Entries)
 }
 
-// compact takes a snapshot when one is due, and compacts the in-memory log.
-func (d *disk) compact(applied uint64, values store) error {
-	if applied < d.kept+snapshotEvery {
+// compact takes a snapshot, unless it has this one, and compacts the in-memory log.
+func (d *disk) compact(applied uint64, voters *raftpb.ConfState, s store) error {
+	if applied == d.kept {
 		return nil
 	}
-	data, err := json.Marshal(values)
+	data, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
-	if _, err := d.CreateSnapshot(applied, &d.voters, data); err != nil {
+	if _, err := d.CreateSnapshot(applied, voters, data); err != nil {
 		return err
 	}
 	d.kept = applied

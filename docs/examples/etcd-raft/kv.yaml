@@ -3,8 +3,8 @@
 name: kv
 build: {package: .}
 arguments:
-  - --id={{.Node}}
-  - --peers={{range $i, $m := .Members}}{{if $i}},{{end}}{{$m.Node}}={{$m.Addr "peer"}}{{end}}
+  - --id={{.Node}}.0
+  - --peers={{range $i, $m := .Members}}{{if $i}},{{end}}{{$m.Node}}.0={{$m.Addr "peer"}}{{end}}
   - --client={{.Self.Addr "client"}}
   - --data={{.DataDir}}
 ready: /status

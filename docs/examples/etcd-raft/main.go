@@ -5,15 +5,18 @@ package main
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"log"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 )
 
 // command is an entry of the log.
-type command struct{ ID, Op, Key, Value, Old string }
+type command struct {
+	ID, Op, Key, Value, Old string
+	Member                  uint64 // the Raft ID to add or remove
+}
 
 // result is the outcome of a command.
 type result struct {
@@ -22,51 +25,78 @@ type result struct {
 }
 
 // store is the state machine.
-type store map[string]string
+type store struct {
+	Values  map[string]string
+	Removed map[uint64]bool // the Raft IDs of former members, which must not return
+}
 
 func (s store) apply(c command) result {
-	before, ok := s[c.Key]
-	if c.Op == "cas" && (!ok || before != c.Old) {
-		return result{}
+	switch c.Op {
+	case "put":
+		s.Values[c.Key] = c.Value
+	case "cas":
+		if before, ok := s.Values[c.Key]; !ok || before != c.Old {
+			return result{}
+		}
+		s.Values[c.Key] = c.Value
+	case "delete":
+		delete(s.Values, c.Key)
+	case "add":
+		return result{Done: !s.Removed[c.Member]} // a delayed request may follow the member's removal
+	case "remove":
+		s.Removed[c.Member] = true
 	}
-	s[c.Key] = c.Value
 	return result{Done: true}
 }
 
 func (s store) get(key string) result {
-	if value, ok := s[key]; ok {
+	if value, ok := s.Values[key]; ok {
 		return result{Value: &value, Done: true}
 	}
 	return result{Done: true}
 }
 
 func main() {
-	id := flag.String("id", "", "this node: n1, n2 and so on")
-	all := flag.String("peers", "", "all nodes, as n1=host:port,n2=host:port,...")
+	name := flag.String("id", "", "this member: n1.0 at first, n1.1 for its replacement, and so on")
+	all := flag.String("peers", "", "the first members, as n1.0=host:port,...; a replacement has the same address")
 	client := flag.String("client", "", "where to listen for clients")
 	data := flag.String("data", "", "data directory")
 	reads := flag.String("reads", "quorum", "quorum to confirm reads with a quorum, or local (a bug)")
 	flag.Parse()
+
 	peers := map[uint64]string{}
 	for peer := range strings.SplitSeq(*all, ",") {
 		name, addr, _ := strings.Cut(peer, "=")
-		peers[number(name)] = addr
+		id, err := parseID(name)
+		if err != nil {
+			log.Fatal(err)
+		}
+		peers[id] = addr
 	}
-	n, err := start(number(*id), peers, *data)
+	id, err := parseID(*name)
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	n, err := start(id, peers, *data)
 	if err != nil {
 		log.Fatal(err)
 	}
 	log.Fatal(http.ListenAndServe(*client, n.api(*reads == "local")))
 }
 
-// number returns a node's Raft ID.
-func number(name string) uint64 {
-	n, err := strconv.ParseUint(strings.TrimPrefix(name, "n"), 10, 64)
-	if err != nil {
-		log.Fatalf("%q is not a node name", name)
+// parseID returns the Raft ID of a member such as "n2.1", the first replacement of node 2. Raft forbids reusing an ID.
+func parseID(name string) (uint64, error) {
+	var number uint8
+	var incarnation uint32
+	if _, err := fmt.Sscanf(name, "n%d.%d", &number, &incarnation); err != nil || number == 0 {
+		return 0, fmt.Errorf("%q is not a member, such as n1.0", name)
 	}
-	return n
+	return uint64(incarnation)<<8 | uint64(number), nil
 }
+
+// numberOf returns the number of a member's node, which is also the ID of that node's first member.
+func numberOf(id uint64) uint64 { return id & 0xff }
 
 // requestTimeout is how long a client's call may take.
 const requestTimeout = 2 * time.Second
@@ -78,17 +108,44 @@ func (n *node) api(localReads bool) http.Handler {
 	})
 	mux.HandleFunc("POST /kv/{key}", func(w http.ResponseWriter, r *http.Request) {
 		var c command
-		if err := json.NewDecoder(r.Body).Decode(&c); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
+		if err := json.NewDecoder(r.Body).Decode(&c); err != nil || c.Op != "put" && c.Op != "cas" {
+			http.Error(w, "the body must be a put or a cas", http.StatusBadRequest)
 			return
 		}
 		c.Key = r.PathValue("key")
 		n.answer(w, request{change: &c})
 	})
+	mux.HandleFunc("DELETE /kv/{key}", func(w http.ResponseWriter, r *http.Request) {
+		n.answer(w, request{change: &command{Op: "delete", Key: r.PathValue("key")}})
+	})
+	mux.HandleFunc("POST /members/{id}", withMember(func(w http.ResponseWriter, id uint64) {
+		n.answer(w, request{change: &command{Op: "add", Member: id}})
+	}))
+	mux.HandleFunc("DELETE /members/{id}", withMember(func(w http.ResponseWriter, id uint64) {
+		n.answer(w, request{change: &command{Op: "remove", Member: id}})
+	}))
+	mux.HandleFunc("POST /transfer/{id}", withMember(func(w http.ResponseWriter, id uint64) {
+		n.answer(w, request{transferTo: id})
+	}))
+	mux.HandleFunc("POST /snapshot", func(w http.ResponseWriter, _ *http.Request) {
+		n.answer(w, request{snapshot: true})
+	})
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(w).Encode(n.status.Load()) // the client may be gone
 	})
 	return mux
+}
+
+// withMember returns a handler for a path that names a member.
+func withMember(handle func(w http.ResponseWriter, id uint64)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		id, err := parseID(r.PathValue("id"))
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		handle(w, id)
+	}
 }
 
 // answer executes a request. It returns 503 only if the request was never proposed, and 504 if the outcome is unknown.

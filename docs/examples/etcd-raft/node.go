@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log"
 	"maps"
@@ -23,7 +22,8 @@ type node struct {
 	requests chan request
 	status   atomic.Pointer[status]
 
-	values  store
+	state   store
+	voters  *raftpb.ConfState
 	applied uint64
 	calls   uint64             // the number of requests so far
 	changes map[string]request // writes waiting for their entry, by ID
@@ -31,13 +31,15 @@ type node struct {
 	ready   []read             // reads waiting until their index is applied
 }
 
-// A request is a client's write or read.
+// A request is a change, a transfer of the leadership, a snapshot, or else a read of a key.
 type request struct {
-	change *command
-	key    string
-	local  bool
-	done   chan outcome
-	since  time.Time
+	change     *command
+	transferTo uint64
+	snapshot   bool
+	key        string
+	local      bool
+	done       chan outcome
+	since      time.Time
 }
 
 type outcome struct {
@@ -63,12 +65,13 @@ func start(id uint64, peers map[uint64]string, dir string) (*node, error) {
 		return nil, err
 	}
 	n := &node{
-		id: id, disk: d, requests: make(chan request, 64), values: store{},
+		id: id, disk: d, requests: make(chan request, 64),
 		changes: map[string]request{}, reads: map[string]request{},
 	}
 	n.raft, err = raft.NewRawNode(&raft.Config{
 		ID: id, Storage: d, ElectionTick: 6, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256,
-		PreVote: true, CheckQuorum: true, Logger: &raft.DefaultLogger{Logger: log.Default()}, // it logs the elections
+		PreVote: true, CheckQuorum: true, StepDownOnRemoval: true,
+		Logger: &raft.DefaultLogger{Logger: log.Default()}, // it logs the elections
 	})
 	if err != nil {
 		return nil, err
@@ -97,7 +100,9 @@ func (n *node) run() {
 			// The leader waits until a snapshot is reported. If this one was lost, the follower's next reply shows it.
 			n.raft.ReportSnapshot(to, raft.SnapshotFinish)
 		case r := <-n.requests:
-			n.begin(r)
+			if err := n.begin(r); err != nil {
+				log.Fatal(err)
+			}
 		}
 		for n.raft.HasReady() {
 			if err := n.process(n.raft.Ready()); err != nil {
@@ -108,28 +113,48 @@ func (n *node) run() {
 }
 
 // begin starts a request.
-func (n *node) begin(r request) {
+func (n *node) begin(r request) error {
 	n.calls++
 	r.since = time.Now()
 	id := fmt.Sprint(n.id, "-", r.since.UnixNano(), "-", n.calls) // unique, even across restarts
 	switch {
+	case r.snapshot:
+		if err := n.snapshot(); err != nil {
+			return err
+		}
+		r.done <- outcome{result: result{Done: true}}
+	case r.transferTo != raft.None:
+		n.raft.TransferLeader(r.transferTo) // the status shows whether it succeeds
+		r.done <- outcome{result: result{Done: true}}
 	case r.local:
-		r.done <- outcome{result: n.values.get(r.key)}
+		r.done <- outcome{result: n.state.get(r.key)}
 	case r.change == nil:
 		n.reads[id] = r
 		n.raft.ReadIndex([]byte(id))
 	default:
 		r.change.ID = id
-		data, err := json.Marshal(r.change)
-		if err == nil {
-			err = n.raft.Propose(data) // a follower sends it to the leader
-		}
-		if errors.Is(err, raft.ErrProposalDropped) {
+		if err := n.propose(*r.change); err != nil {
 			r.done <- outcome{dropped: true}
-			return
+			return nil
 		}
 		n.changes[id] = r
 	}
+	return nil
+}
+
+// propose appends a command to the log, or sends it to the leader. An error means that it did neither.
+func (n *node) propose(c command) error {
+	data, err := json.Marshal(c)
+	if err != nil {
+		return err
+	}
+	switch c.Op {
+	case "add":
+		return n.raft.ProposeConfChange(raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: c.Member, Context: data})
+	case "remove":
+		return n.raft.ProposeConfChange(raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode, NodeID: c.Member, Context: data})
+	}
+	return n.raft.Propose(data)
 }
 
 // process handles a Ready in the required order: store, send, apply.
@@ -157,8 +182,13 @@ func (n *node) process(rd raft.Ready) error {
 	n.answerReads()
 	n.raft.Advance(rd)
 	n.publishStatus()
-	return n.disk.compact(n.applied, n.values)
+	if n.applied < n.disk.kept+snapshotEvery {
+		return nil
+	}
+	return n.snapshot()
 }
+
+func (n *node) snapshot() error { return n.disk.compact(n.applied, n.voters, n.state) }
 
 // restore loads the state from the stored snapshot.
 func (n *node) restore() error {
@@ -166,11 +196,13 @@ func (n *node) restore() error {
 	if err != nil {
 		return err
 	}
-	n.values, n.applied = store{}, s.Metadata.Index
+	n.state = store{Values: map[string]string{}, Removed: map[uint64]bool{}}
+	n.voters = &s.Metadata.ConfState
+	n.applied = s.Metadata.Index
 	if len(s.Data) == 0 {
 		return nil // the initial snapshot
 	}
-	return json.Unmarshal(s.Data, &n.values)
+	return json.Unmarshal(s.Data, &n.state)
 }
 
 func (n *node) apply(e raftpb.Entry) error {
@@ -178,11 +210,29 @@ func (n *node) apply(e raftpb.Entry) error {
 	if len(e.Data) == 0 {
 		return nil // a new leader's no-op
 	}
+	data := e.Data
+	var change raftpb.ConfChange
+	if e.Type == raftpb.EntryConfChange {
+		if err := change.Unmarshal(e.Data); err != nil {
+			return fmt.Errorf("entry %d: %w", e.Index, err)
+		}
+		data = change.Context
+	}
 	var c command
-	if err := json.Unmarshal(e.Data, &c); err != nil {
+	if err := json.Unmarshal(data, &c); err != nil {
 		return fmt.Errorf("entry %d: %w", e.Index, err)
 	}
-	out := n.values.apply(c)
+
+	var out result
+	if isLastVoter := slices.Equal(n.voters.Voters, []uint64{c.Member}); c.Op != "remove" || !isLastVoter {
+		out = n.state.apply(c)
+	}
+	if e.Type == raftpb.EntryConfChange && out.Done {
+		n.voters = n.raft.ApplyConfChange(change) // a repeated change has no effect
+		if err := n.snapshot(); err != nil {      // a new member refuses a snapshot that does not list it
+			return err
+		}
+	}
 	if r, ok := n.changes[c.ID]; ok {
 		delete(n.changes, c.ID)
 		r.done <- outcome{result: out}
@@ -198,7 +248,7 @@ func (n *node) answerReads() {
 			waiting = append(waiting, r)
 			continue
 		}
-		r.done <- outcome{result: n.values.get(r.key)}
+		r.done <- outcome{result: n.state.get(r.key)}
 	}
 	n.ready = waiting
 }
@@ -219,7 +269,7 @@ func (n *node) publishStatus() {
 	s := n.raft.BasicStatus()
 	out := &status{Role: "follower", Term: s.Term}
 	if s.Lead != raft.None {
-		out.Leader = fmt.Sprintf("n%d", s.Lead)
+		out.Leader = fmt.Sprintf("n%d", numberOf(s.Lead))
 	}
 	if s.RaftState == raft.StateLeader {
 		out.Role = "leader"

@@ -10,20 +10,21 @@ import (
 
 // wire carries messages between nodes, and may lose any.
 type wire struct {
+	id        uint64
 	received  chan raftpb.Message
-	snapshots chan uint64 // the nodes that a snapshot was sent to
-	queues    map[uint64]chan raftpb.Message
+	snapshots chan uint64                    // the nodes that a snapshot was sent to
+	queues    map[uint64]chan raftpb.Message // by the number of the node
 }
 
 // listen starts receiving and sending messages.
 func listen(id uint64, peers map[uint64]string) (*wire, error) {
-	listener, err := net.Listen("tcp", peers[id])
+	listener, err := net.Listen("tcp", peers[numberOf(id)])
 	if err != nil {
 		return nil, err
 	}
-	w := &wire{make(chan raftpb.Message, 256), make(chan uint64, 256), map[uint64]chan raftpb.Message{}}
+	w := &wire{id, make(chan raftpb.Message, 256), make(chan uint64, 256), map[uint64]chan raftpb.Message{}}
 	for peer, addr := range peers {
-		if peer != id {
+		if peer != numberOf(id) {
 			w.queues[peer] = make(chan raftpb.Message, 256)
 			go w.carry(addr, w.queues[peer])
 		}
@@ -43,7 +44,7 @@ func listen(id uint64, peers map[uint64]string) (*wire, error) {
 func (w *wire) send(messages []raftpb.Message) {
 	for _, m := range messages {
 		select {
-		case w.queues[m.To] <- m:
+		case w.queues[numberOf(m.To)] <- m:
 		default: // the queue is full: drop the message
 			if m.Type == raftpb.MsgSnap {
 				w.sent(m.To)
@@ -60,7 +61,9 @@ func (w *wire) receive(conn net.Conn) {
 		if stream.Decode(&data) != nil || m.Unmarshal(data) != nil {
 			return
 		}
-		w.received <- m
+		if m.To == w.id { // a replacement must not answer for the former member at its address
+			w.received <- m
+		}
 	}
 }
 
