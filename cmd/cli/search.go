@@ -25,7 +25,6 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/programs"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -211,18 +210,25 @@ func (f *searchFlags) inspect(args []string, say io.Writer) (*spec.Source, error
 	return p.Source, targetset.Close(p.Test.Target)
 }
 
-// raceBudget is the least budget for which a second build of the server, with the race detector, is worth its time.
+// raceBudget is the least budget for which a second build of a large server, with the race detector, is worth its time.
 const raceBudget = 30 * time.Minute
 
 // prepareRace builds the server with the race detector, and returns the arguments that select it. They are nil if the
 // search is short, or if its server has no such edition.
 func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.Writer) ([]string, error) {
-	if s.Budget < raceBudget || f.ofRuns.Changed("bug") || f.ofRuns.Changed("threshold") { // it is several times slower
+	leastBudget := raceBudget
+	if s.EarlyRace {
+		leastBudget = 2 * s.TimeLimit
+	}
+	if s.Budget < leastBudget || f.ofRuns.Changed("bug") {
 		return nil, nil
 	}
 	race, err := f.raceArgs(f.ofRuns.Lookup("target").Value.String(), s.Pin != nil)
 	if race == nil {
 		return nil, err
+	}
+	if f.ofRuns.Changed("threshold") {
+		return nil, errors.New("it makes the server several times slower, which --threshold would measure")
 	}
 	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say); err != nil {
 		return nil, err
@@ -230,19 +236,22 @@ func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.W
 	return race, nil
 }
 
-// raceArgs returns the arguments that select the race detector for a value of --target, or nil if none do.
+// raceArgs returns the arguments that add the race detector to a value of --target, or nil if none do.
 func (a app) raceArgs(server string, fromSource bool) ([]string, error) {
 	name, versions, entry, err := a.targets().Find(server)
 	if err != nil || entry.Recipe == nil || strings.Contains(versions[0], "+") || len(versions) > 1 {
 		return nil, err
 	}
-	if entry.Version == "" { // a target file decides for all runs
+	if a.targets().IsFile(server) && !entry.Recipe("").Race {
+		return []string{"--target=" + server + targetset.RaceSuffix}, nil
+	}
+	if entry.Version == "" {
 		return nil, nil
 	}
 	if fromSource {
 		versions[0] = programs.SourceEdition
 	}
-	return []string{fmt.Sprintf("--target=%s@%s+%s", name, versions[0], target.RaceEdition)}, nil
+	return []string{"--target=" + name + "@" + versions[0] + targetset.RaceSuffix}, nil
 }
 
 // plan validates the flags, and returns the search.
@@ -264,6 +273,7 @@ func (f *searchFlags) plan(cmd *cobra.Command) (s search.Search, err error) {
 	if f.jobsHint, err = f.checkJobs(args, cmd.Flags().Changed("jobs"), cores); err != nil {
 		return s, err
 	}
+	s.EarlyRace = f.targets().IsFile(f.ofRuns.Lookup("target").Value.String()) // a user's service builds sooner
 	s.Jobs = f.jobs
 	s.Out = f.out
 	s.Seed, s.FailFast = f.seed, f.failFast

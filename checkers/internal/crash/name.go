@@ -82,7 +82,7 @@ var accidents = []struct {
 	{"interface-conversion", regexp.MustCompile(`interface conversion: `)},
 	{"", regexp.MustCompile(`runtime error: |^fatal error: |SIG(SEGV|BUS|ILL|FPE)|` + unmappedFault + `|` +
 		`(close of|send on) (closed|nil) channel|assignment to entry in nil map|negative WaitGroup counter|` +
-		`Java Runtime|NullPointerException|Sanitizer`)},
+		`Java Runtime|NullPointerException|Sanitizer| has overflowed its stack`)},
 }
 
 // stops reports whether the crash is a panic, an exception or a fatal error, and not a race or corruption.

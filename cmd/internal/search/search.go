@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -48,9 +49,10 @@ type Search struct {
 	Flags func(options map[string]string) reproducer.Flags
 	// Shrinker makes the reproducers of findings. It lacks its runner.
 	Shrinker reproducer.Shrinker
-	// Prepare, if set, builds the server before the budget begins. It may return arguments that select a build with the
-	// race detector, for one run in raceOneIn.
-	Prepare func(context.Context) (raceArgs []string, err error)
+	// Prepare, if set, builds the server before the budget begins. It may return arguments that replace --target to select
+	// a build with the race detector, for one run in raceOneIn or, with EarlyRace, for runs 2, 6, 10 and so on.
+	Prepare   func(context.Context) (raceArgs []string, err error)
+	EarlyRace bool
 
 	// Out is the directory of the search. Earlier, if set, is a ledger to continue from, besides the one in Out.
 	Out     string
@@ -95,7 +97,8 @@ type Run struct {
 }
 
 const (
-	raceOneIn = 10
+	raceOneIn      = 10
+	earlyRaceOneIn = 4
 	// usualSlack is how long a run outlasts its load, until that has been measured.
 	usualSlack = 10 * time.Second
 )
@@ -247,13 +250,18 @@ func (s *state) isEvidence(a record.Attempt, own record.End) bool {
 
 // begin chooses the next run, and records it.
 func (s *state) begin() (a record.Attempt, args []string, err error) {
-	race := s.begun%raceOneIn == raceOneIn-1 && s.raceArgs != nil
+	isDue := s.begun%raceOneIn == raceOneIn-1
+	if s.EarlyRace {
+		isDue = s.begun%earlyRaceOneIn == 1
+	}
+	race := isDue && s.raceArgs != nil
 	seed, err := s.nextSeed(race)
 	if err != nil {
 		return a, nil, err
 	}
 	args = s.argsOf(seed)
-	if race {
+	if race { // a run refuses a second target file
+		args = slices.DeleteFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "--target=") })
 		args = append(args, s.raceArgs...)
 	}
 	a = record.Attempt{Role: record.OfSearch, Command: child.CommandLine(args)}

@@ -215,6 +215,24 @@ func TestFailFastAndTheRaceDetector(t *testing.T) {
 	require.Equal(t, 1, strings.Count(strings.Join(calls(s), " "), "--race"))
 }
 
+func TestAnEarlyRaceDetectorReplacesTheTarget(t *testing.T) {
+	s := scripted(t.TempDir(), repeat("valid", 7)...)
+	s.Args = append(s.Args, "--target=kv.yaml")
+	s.EarlyRace = true
+	s.Prepare = func(context.Context) ([]string, error) { return []string{"--target=kv.yaml+race"}, nil }
+	_, err := s.Run(t.Context())
+	require.NoError(t, err)
+
+	var raced []int
+	for i, call := range calls(s) {
+		require.Equal(t, 1, strings.Count(call, "--target="))
+		if strings.Contains(call, "+race") {
+			raced = append(raced, i+1)
+		}
+	}
+	require.Equal(t, []int{2, 6}, raced)
+}
+
 func TestARunWithTheRaceDetectorTakesNoTurnOfASize(t *testing.T) {
 	s := scripted(t.TempDir(), repeat("valid", raceOneIn)...)
 	s.Prepare = func(context.Context) ([]string, error) { return []string{"--race"}, nil }
