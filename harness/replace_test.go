@@ -239,7 +239,7 @@ func (*numbered) Alias(line []byte) (string, bool) {
 }
 
 func (n *numbered) Spec(p node.Placement) node.Spec {
-	if p.Joins {
+	if p.Joins && !p.Restarts {
 		bytes, err := n.disk.Wipe(context.Background())
 		n.wiped = append(n.wiped, bytes == 0 && err == nil)
 		n.Print(p.Node, "my ID is "+n.joinsAs)

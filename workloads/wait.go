@@ -71,6 +71,9 @@ func NewWait(keys int, seed uint64) (workload.Workload, error) {
 	return &waits{own}, nil
 }
 
+// ForTarget keeps the workload as it is, because the embedded method would drop the waits.
+func (w *waits) ForTarget([]capability.Name) workload.Workload { return w }
+
 // ReadAll implements [workload.Enumerable] with no keys: a restore is checked through the workload register.
 func (*waits) ReadAll(int) []workload.Call { return nil }
 

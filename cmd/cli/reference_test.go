@@ -214,7 +214,7 @@ func scenarioTable(t *testing.T, m *markdown) {
 	const dir = "nemesis/internal/scheduler/"
 	var source []byte
 	comments := map[string]string{}
-	for _, file := range []string{"scenario.go", "servers.go", "probe.go", "watch.go", "peer.go", "rivals.go", "mishaps.go"} {
+	for _, file := range []string{"scenario.go", "servers.go", "probe.go", "watch.go", "peer.go", "rivals.go", "mishaps.go", "restored.go"} {
 		source = append(source, storedBytes(t, root, dir+file)...)
 		for _, d := range declarationsOf(t, dir+file) {
 			if f, ok := d.(*ast.FuncDecl); ok {

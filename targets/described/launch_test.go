@@ -191,7 +191,7 @@ func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
 			require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why)
 			overview := fmt.Sprint(reports.Run{History: o.History, Results: o.Results}.Overview())
 			require.Regexp(t, `n2 exited while joining, and got 1 more start; n2 said: (panic: )?the leader is not ready`, overview)
-			require.Contains(t, fmt.Sprint(o.Summary.Unchecked), "Raft's rules, because the target file")
+			require.Contains(t, fmt.Sprint(o.Summary.Unchecked), "Raft's messages (raft)")
 		})
 	}
 }

@@ -2,6 +2,7 @@ package excuse
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -12,6 +13,10 @@ func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
 	leads := func(l *Ledger) { // before the loss
 		said(&l.notes.Messages, "n1", 0, history.Message{Type: history.MessageHeartbeat, Term: 2})
 	}
+	sends := func(node string, at time.Duration) func(*Ledger) {
+		return func(l *Ledger) { said(&l.notes.Messages, node, at, history.Message{}) }
+	}
+	joins := trait(history.JoinsAtLaunch)
 	changes := trait(history.ChangesVoters)
 	finished := func(l *Ledger) { l.notes.Phases = append(l.notes.Phases, history.Span{Phase: history.PhaseEnd}) }
 	return map[*Rule][]boundary{
@@ -26,6 +31,10 @@ func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
 			ends(5*s, changes, voters(s, "n1"), voters(5*s, "n1", "n2"), finished),
 			needs(nothing, finished, changes, voters(s, "n1", "n2")),
 			needs(voters(20*s, "n1"), nothing, changes, voters(s, "n1", "n2"), finished),
+		},
+		JoiningVoters: {
+			needs(joins, nothing),
+			ends(5*s+joinTime, joins, sends("n1", s), sends("n1", 2*s), sends("n2", 5*s), sends("n2", 9*s)),
 		},
 		MissingVoter: {
 			begins(10*s, fault(history.Impact{Erased: n1})),

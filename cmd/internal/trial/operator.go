@@ -17,24 +17,28 @@ type sender func(context.Context, node.Node) error
 func (t *Trial) tryOperatorRequests(ctx context.Context) (work bool) {
 	system := t.Test.Target
 	work = true
-	try := func(need capability.Name, field string, send sender) {
-		if slices.Contains(system.Can(), need) {
+	uses := func(family string) bool {
+		f, ok := t.Families[family]
+		return ok && len(capability.Missing(f.Asks(), system.Can())) == 0
+	}
+	try := func(family, field string, send sender) {
+		if uses(family) {
 			s := t.requestAnywhere(ctx, field, send)
 			t.Report(s)
 			work = work && s.Problem == ""
 		}
 	}
 	if operator, ok := system.(target.Operator); ok {
-		try(capability.SaveSnapshot, "snapshot", func(ctx context.Context, n node.Node) error {
+		try("snapshot", "snapshot", func(ctx context.Context, n node.Node) error {
 			return operator.Operate(ctx, n, capability.SaveSnapshot)
 		})
 	}
 	if changer, ok := system.(target.MembershipChanger); ok { // it must also succeed for a member
-		try(capability.ReplaceMember, "add", func(ctx context.Context, n node.Node) error {
+		try("replace", "add", func(ctx context.Context, n node.Node) error {
 			return changer.AddMember(ctx, n, node.Member{Name: t.nodes[len(t.nodes)-1].Name()})
 		})
 	}
-	if slices.Contains(system.Can(), capability.MoveLeader) && len(t.nodes) > 1 {
+	if uses("move-leader") && len(t.nodes) > 1 {
 		s := t.tryTransfer(ctx)
 		t.Report(s)
 		work = work && s.Problem == ""

@@ -132,7 +132,9 @@ func startAs(now, later node.Spec) nodeAction {
 	return func(ctx context.Context, n node.Node) error {
 		if r, ok := n.(node.Relauncher); ok { // the launch has refused any other node whose specifications differ
 			r.LaunchAs(now)
-			defer r.LaunchAs(later)
+			if !reflect.DeepEqual(now, later) {
+				defer r.LaunchAs(later)
+			}
 		}
 		return n.Start(ctx)
 	}

@@ -125,7 +125,7 @@ func healWhere(matches func(fault.Active) bool) step {
 // break the tie without it. Idle clients keep their logs equal, so that each of them can win (Raft §5.2).
 func splitVote(r *rand.Rand) []step { return append(campaignTogether(r), keepMinority(false)) }
 
-// slowSplitVote is splitVote on slow links. With pre-votes, the real election begins only after the hold, and on fast
+// slowSplitVote splits a vote on slow links. With pre-votes, the real election begins only after the hold, and on fast
 // links the first member would win it before the second has begun.
 func slowSplitVote(r *rand.Rand) []step {
 	return slices.Concat(
@@ -165,13 +165,13 @@ func majorityCandidates(c Catalogue, v fault.View, search bool) (parts []candida
 		return nil
 	}
 	weight := 2.0
-	split := splitVote
+	split := candidate{scenario: splitVote, weight: weight, whole: true}
 	if search {
 		weight = 8
-		split = slowSplitVote
+		split = candidate{scenario: slowSplitVote, weight: weight, whole: true}
 	}
 	if c.supports(v, "hold") {
-		parts = append(parts, candidate{scenario: split, weight: weight, whole: true})
+		parts = append(parts, split)
 	}
 	if search && c.supports(v, "kill") && c.supports(v, "delay") {
 		parts = append(parts, candidate{scenario: unevenTerms, weight: weight, whole: true})

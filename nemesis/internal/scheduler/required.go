@@ -76,7 +76,8 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 	}
 	return func(r *rand.Rand) []step {
 		steps := []step{
-			awaitAgreement, awaitLeader, castPivot, begin(isolate, follower), awaitEffect, q.settle, rush(leader), awaitReads,
+			awaitAgreement, awaitLeader, castPivot, begin(isolate, follower), awaitEffect, q.settle,
+			rush(leader), awaitWrite, awaitReads,
 		}
 		if v.Adapt && trimsLog(v) {
 			return append(steps, leadFromSnapshot(r, isolate)...)

@@ -62,21 +62,9 @@ func lead(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 	if p.supports(v, "move-leader") {
 		steps = []step{recast, transfer(follower), awaitHandOver, surface()}
 	}
-	p.steps = slices.Insert(p.steps, 1, append(steps, awaitReads)...)
+	p.steps = slices.Insert(p.steps, 1, append(steps, awaitWrite, awaitReads)...)
 	return fault.Move{}, true
 }
 
-// readTime lets a canary read several times, whatever the timeouts of the cluster.
-const readTime = time.Second
-
-// awaitReads waits for a write, and then for readTime.
-func awaitReads(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-	m, written := awaitWrite(p, r, v)
-	if written {
-		end := v.Elapsed + readTime
-		p.steps = slices.Insert(p.steps, 1, func(_ *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-			return fault.Move{Wait: end - v.Elapsed}, v.Elapsed >= end
-		})
-	}
-	return m, written
-}
+// awaitReads lets a canary read several times.
+var awaitReads = sleepFor(time.Second)

@@ -41,7 +41,7 @@ func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
 	}{
 		"probed":           {probed, map[focus]int{onOverlaps: 2, onMishaps: 2, onRareScenarios: 2, onEverything: 1}},
 		"not probed":       {searchView(3), map[focus]int{onOverlaps: 4, onRareScenarios: 2, onEverything: 1}},
-		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 4, onRareScenarios: 2, onEverything: 1}},
+		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 2, onMishaps: 2, onRareScenarios: 2, onEverything: 1}},
 		"one member":       {searchView(1), map[focus]int{onOverlaps: 6, onEverything: 1}},
 		"no capabilities":  {fault.View{Nodes: probed.Nodes}, map[focus]int{onEverything: 7}},
 	} {

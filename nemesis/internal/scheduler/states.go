@@ -35,7 +35,20 @@ func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
 	if replaces && cuts && large && c.supports(v, "pause") {
 		parts = append(parts, candidate{scenario: staleLeaderAndNewcomer, weight: 30, whole: true, scarce: true})
 	}
+	if replaces && v.Adapt && c.supports(v, "refuse") { // built-in servers are given their members, and do not ask
+		parts = append(parts, candidate{scenario: strandedNewcomer, weight: 12, whole: true, scarce: true})
+	}
 	return parts
+}
+
+// strandedNewcomer starts a new member whose requests to join are refused for several seconds. A service's own code
+// for joining then reaches the end of its retries.
+func strandedNewcomer(r *rand.Rand) []step {
+	return []step{
+		launch(replace, follower), awaitSettled(follower, longestJoin), begin(refuse, follower), awaitEffect,
+		release(replace, follower), sleepFor(time.Duration(random.LogUniform(r, 5, 12) * float64(time.Second))),
+		heal(refuse, follower), surface(),
+	}
 }
 
 // refusedLinks lets the connections of a leader or of followers be refused for longer than a lease lasts. Whatever a

@@ -171,3 +171,11 @@ func TestClientsRushToBothRivals(t *testing.T) {
 		require.Equal(t, []string{"rush n2", "rush n1"}, rushes)
 	}
 }
+
+func TestANewcomerIsStrandedForSeconds(t *testing.T) {
+	for seed := range uint64(8) {
+		moves, at := movesOf(t, strandedNewcomer, seed, searchView(3))
+		require.Equal(t, []string{"heal replace", "heal refuse"}, moves[2:])
+		require.GreaterOrEqual(t, at["heal refuse"]-at["heal replace"], 5*time.Second)
+	}
+}

@@ -176,6 +176,14 @@ func sleep(r *rand.Rand, low, high float64) step {
 	}
 }
 
+// sleepFor waits for a time that does not depend on the cluster's timeouts.
+func sleepFor(d time.Duration) step {
+	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+		left := p.began.Elapsed + d - v.Elapsed
+		return fault.Move{Wait: left}, left <= 0
+	}
+}
+
 // outlastLease waits a little longer than the workload's leases last.
 func outlastLease(r *rand.Rand) step {
 	leases := 1.1 + 0.4*r.Float64()
