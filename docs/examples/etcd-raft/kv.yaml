@@ -3,7 +3,7 @@
 name: kv
 build: {package: .}
 arguments:
-  - --id={{.Node}}.0
+  - --id={{.Node}}.{{.Self.Incarnation}}
   - --peers={{range $i, $m := .Members}}{{if $i}},{{end}}{{$m.Node}}.0={{$m.Addr "peer"}}{{end}}
   - --client={{.Self.Addr "client"}}
   - --data={{.DataDir}}
@@ -24,11 +24,16 @@ cas:
   body: '{"Op": "cas", "Old": {{json .Old}}, "Value": {{json .Value}}}'
   mismatch: [409]
   failed: [503]
+delete: {method: DELETE, path: "/kv/{{.Key}}", failed: [503]}
+transfer: {method: POST, path: "/transfer/{{.Node}}.{{.Incarnation}}"}
+snapshot: {method: POST, path: /snapshot}
+add: {method: POST, path: "/members/{{.Node}}.{{.Incarnation}}"}
+remove: {method: DELETE, path: "/members/{{.Node}}.{{.Incarnation}}"}
 status:
   path: /status
   role: role
   term: term
   leader: leader
   exact: true
-claim: 'became leader at term (\d+)'
+log_kept: 1500
 majority: true
