@@ -275,6 +275,9 @@ func (v registerViolation) anomaly() checking.Anomaly {
 	if second == nil {
 		return is(checking.StaleRead, "%s, but that had been replaced before the read began", returned)
 	}
+	if v.h.Call(int(second.ID)).F() == "delete" {
+		return is(checking.StaleRead, "%s, but %s had deleted the key at %s", returned, who(second), when(second))
+	}
 	return is(checking.StaleRead, "%s, but %s had %s the newer %s at %s", returned, who(second), verb(second),
 		value(second.Value), when(second))
 }

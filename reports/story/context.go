@@ -66,6 +66,17 @@ func (s *Story) addContext(notes *history.Notes, p period) {
 	}
 }
 
+// addSnapshot adds the last snapshot that the blamed node installed in a period, because its answer came from that.
+func (s *Story) addSnapshot(notes *history.Notes, p period) {
+	for _, t := range slices.Backward(notes.Told) {
+		blamed := len(p.nodes) > 0 && t.Node == p.nodes[0]
+		if blamed && t.What.What == history.ToldInstalledSnapshot && p.from <= t.At && t.At <= p.to {
+			s.add(noted(t.Index, t.Node, t.At, "installed a snapshot"))
+			return
+		}
+	}
+}
+
 // add adds a fact, unless the story has it or is full. The most important facts are therefore added first.
 func (s *Story) add(f Fact) {
 	if len(s.Facts) < most && !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {

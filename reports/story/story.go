@@ -120,6 +120,9 @@ func Of(h *history.History, results []checking.Result) *Story {
 		p = s.addOrigin(h, worst.Finding, p)
 	}
 	s.addContext(notes, p)
+	if k.class == StaleRead || k.class == LostWrite {
+		s.addSnapshot(notes, p)
+	}
 	s.addLasting(notes, p.nodes)
 	s.addHazards(notes)
 	if worst.Anomaly.Name == checking.NoRecovery {

@@ -347,3 +347,16 @@ func TestViolationWithoutFaults(t *testing.T) {
 		require.Equal(t, calm, strings.Contains(s.Lines(), "No fault was active then"))
 	}
 }
+
+func TestADeletedKeyThatReturnsWithASnapshot(t *testing.T) {
+	installed := history.Told{What: history.ToldInstalledSnapshot}
+	h := (&run{t: t}).write("n1", 10, 20, "1").call("n1", "delete", "k", 30, 40, history.OK, "null", "null").
+		note(50, history.Observer, history.FTold, "n2", installed).note(60, history.Observer, history.FTold, "n3", installed).
+		read("n2", 70, 80, "1").read("n1", 90, 100, "null").history([]string{"linear"})
+	results, err := checkers.Default().Run(t.Context(), h, []string{"linear"}, checking.DefaultOptions())
+	require.NoError(t, err)
+	lines := Of(h, results).Lines()
+	require.Contains(t, lines, "but n1 had deleted the key at 0.040 s")
+	require.Contains(t, lines, "n2 installed a snapshot at 0.050 s.")
+	require.NotContains(t, lines, "n3")
+}

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,6 +27,18 @@ func TestTheTutorialsFile(t *testing.T) {
 	require.Equal(t, whole.Read, d.Read)
 	require.Equal(t, whole.Write, d.Write)
 	require.ElementsMatch(t, whole.Arguments, d.Arguments)
+}
+
+// The tutorial shows the whole target file of its service, in two parts.
+func TestTheTutorialsService(t *testing.T) {
+	page, err := os.ReadFile("../../docs/your-system/tutorial.md")
+	require.NoError(t, err)
+	file, err := os.ReadFile("../../docs/examples/hashicorp-raft/kv.yaml")
+	require.NoError(t, err)
+	lines := slices.Collect(strings.Lines(string(file)))
+	for _, line := range lines[1:] {
+		require.Contains(t, string(page), "\n"+line)
+	}
 }
 
 // Each YAML block of the guides is a valid target file, once it has the required fields that it leaves out.
