@@ -72,6 +72,9 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started tim
 	if p, ok := t.Target.(target.UncheckedReporter); ok {
 		about.Unchecked = slices.Concat(about.Unchecked, p.Unchecked())
 	}
+	if c, ok := t.Target.(target.LogCompactor); ok && c.LogKept() > 0 && target.Adapts(t.Target) && !t.Canaries {
+		about.Unchecked = append(slices.Clip(about.Unchecked), "old keys after a snapshot, which only --canaries reads")
+	}
 	_, stores := t.Target.(target.StorageReader)
 	if _, readable := t.Fleet.(node.LocalDisks); stores && !readable {
 		about.Unchecked = append(slices.Clip(about.Unchecked), "Raft's rules on disk, because this fleet cannot read disks")

@@ -252,7 +252,7 @@ func (r *runner) examine(ctx context.Context, served bool) error {
 	observe.RecordFinalState(ctx, r.record, r.cluster, settle)
 
 	if served && !r.status.failedFast() && !r.status.stuck.Load() { // a new leader might cure it before the dump
-		observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience(), r.clients.ReadAt)
+		observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience(), r.clients.FinalReadsAt)
 	}
 	if ctx.Err() == nil && !r.status.failedFast() {
 		r.observer.RecordHang(ctx, r.cluster, r.test.Dir)

@@ -39,6 +39,7 @@ func TestImpliedClaims(t *testing.T) {
 		h := &history.History{}
 		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "",
 			history.Test{Nodes: []string{"n1", "n2"}, Traits: map[history.Trait]bool{history.ImpliedClaims: true}})
+		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLaunch)
 		for range c.starts {
 			checktest.AddNote(t, h, 1, history.Observer, history.FTold, "n1", history.Told{What: history.ToldStarted})
 		}

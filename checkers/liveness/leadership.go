@@ -25,6 +25,9 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 					"look at the node logs", leader, prose.Seconds(l.Took), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
 		case !l.Wrote:
 			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
+		case l.Unread:
+			return checking.Unknownf("%s did not answer the final reads as leader in %s, so its state was not read: %s",
+				leader, prose.Seconds(l.Took), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
 		case len(l.Behind) > 0:
 			variant = history.CatchUpWork
 			why = fmt.Sprintf("%s did not catch up with the leader %s", quotedList(l.Behind), leader)

@@ -393,6 +393,10 @@ func TestQuorumsAreCheckedOnceAllMembersHaveJoined(t *testing.T) {
 	w.ack("n3", "n1", 2, 4)
 	w.wait(2)
 	require.NotContains(t, w.check().Why, "quorums were not checked")
+	founder := *w
+	founder.events = slices.Clone(w.events)
+	founder.commit("n1", 2, 9, "n1")
+	require.Contains(t, founder.check().Why, "when only n1 had it, but 2 nodes must")
 	w.beat("n3", "n1", 3)
 	require.Contains(t, w.check().Why, "with 1 vote including its own, but needed 2")
 }

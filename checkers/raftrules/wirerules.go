@@ -329,6 +329,10 @@ func (r *raftRules) checkLogMatching(m wireNote) {
 //     that the leader committed an entry of an earlier term, in whichever order they were sent.
 func (r *raftRules) checkCommit(m wireNote) {
 	request, ok := r.candidacy(m)
+	if first := r.leaders[0]; !ok && r.notes.Test.Has(history.JoinsAtLaunch) && m.What.Term == first.What.Term {
+		request, ok = first, true // the founder was alone, and asked for no vote
+		request.What.Index = 0
+	}
 	// A deposed leader of hashicorp/raft may send the commit index that it has learned from its successor.
 	if !ok || m.What.Term < r.highest || r.tap.Protocol != probingProtocol && !r.tapComplete(m) {
 		return

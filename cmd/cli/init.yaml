@@ -66,6 +66,8 @@ write:
 #remove: {method: POST, path: "/remove?id={{.Node}}"}
 # The most entries that a member keeps in its log, so that faults can make one need a snapshot:
 #log_kept: 200
+# If the members use the network transport of hashicorp/raft:
+#raft: {protocol: hashicorp/raft}
 
 # Without HTTP, replace the requests with one of these:
 #   driver: {program: ./driver, arguments: ['{{.Addr "client"}}']}

@@ -20,6 +20,8 @@ type Leadership struct {
 	Behind []string `json:"behind,omitempty"`
 	// Advancing says that each of them was still applying entries when the wait ended.
 	Advancing bool `json:"advancing,omitempty"`
+	// Unread says that the member of a target file did not answer the final reads while it led.
+	Unread bool `json:"unread,omitempty"`
 	// CPUWait is as in [Recovery], for the time of this turn.
 	CPUWait *float64 `json:"cpu_wait,omitempty"`
 	// Why is the last error of the step that failed.

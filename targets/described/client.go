@@ -126,6 +126,9 @@ func (d *Description) send(ctx context.Context, r *Request, n node.Node, data an
 	if err == nil {
 		_, err = d.classify(r, data, code, body)
 	}
+	if err != nil && code/100 == 4 { // such as a wrong path, which must not count as an operation that began
+		return fmt.Errorf("%w: %w", err, target.ErrNotApplied)
+	}
 	return err
 }
 

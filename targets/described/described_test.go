@@ -185,7 +185,7 @@ func TestRaft(t *testing.T) {
 	require.NoError(t, err)
 	system, err := New(*d)
 	require.NoError(t, err)
-	require.Equal(t, []string{"leader", "wire"}, system.(target.CheckerSelector).Checkers())
+	require.Equal(t, []string{"wire"}, system.(target.CheckerSelector).Checkers())
 	require.Contains(t, system.Can(), capability.RaftMessages)
 	require.Equal(t, target.RaftWire{Protocol: target.HashicorpRaft, Prefix: "\x01", NoSync: true},
 		system.(target.Tappable).RaftWire())

@@ -151,18 +151,17 @@ type driverCall struct {
 	To   *int `json:"to,omitempty"`
 	// Amount is the amount of a "transfer" or "increment", or the first balance of each account for "open".
 	Amount *int64 `json:"amount,omitempty"`
-	// Member is the member that a request of an operator is about, such as
-	// `{"node": "n2", "number": 2, "incarnation": 0, "addresses": {"peer": "10.0.0.2:7000"}}`; see [Peer].
+	// Member is the member that a request of an operator is about.
 	Member *driverMember `json:"member,omitempty"`
 	// TimeoutMS is the time that the driver has to reply, in milliseconds. A driver that takes longer is restarted.
 	TimeoutMS int64 `json:"timeout_ms,omitempty"`
 }
 
 type driverMember struct {
-	Node        string            `json:"node"`
-	Number      int               `json:"number"`
-	Incarnation int               `json:"incarnation"`
-	Addrs       map[string]string `json:"addresses"`
+	Node        string            `json:"node"`        // its name
+	Number      int               `json:"number"`      // its position, from 1
+	Incarnation int               `json:"incarnation"` // how often it has been replaced
+	Addrs       map[string]string `json:"addresses"`   // its addresses, by the name of the port
 }
 
 // A driverReply is one line of a driver's output.

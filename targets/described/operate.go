@@ -112,7 +112,8 @@ func (d *Description) namesReceiver() bool {
 
 // addsByAddress reports whether the members learn the address of a new one from sunder's request.
 func (d *Description) addsByAddress() bool {
-	return d.differs(d.Add, d.samplePeer(0, "127.0.0.1"), d.samplePeer(0, "127.0.0.2"))
+	return d.Driver.understands(requestAdd) ||
+		d.differs(d.Add, d.samplePeer(0, "127.0.0.1"), d.samplePeer(0, "127.0.0.2"))
 }
 
 // Operate implements [target.Operator].

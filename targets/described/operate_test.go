@@ -39,7 +39,7 @@ func TestRequestsOfAnOperator(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Method + " " + r.URL.String()
 		if r.FormValue("to") == "n1" {
-			w.WriteHeader(http.StatusServiceUnavailable)
+			w.WriteHeader(http.StatusNotFound)
 		}
 	}))
 	t.Cleanup(server.Close)
@@ -88,6 +88,8 @@ func TestOnlyATransferThatNamesItsReceiverLetsEachMemberLead(t *testing.T) {
 		_, moves := placedTarget(t, whole+"transfer: {method: POST, "+request+"}").(target.LeaderMover)
 		require.Equal(t, names, moves, request)
 	}
+	counters := placedTarget(t, "program: sh\ndriver: {program: sh, operations: [counter, status, transfer]}")
+	require.NotImplements(t, (*target.LeaderMover)(nil), counters, "it cannot write a key")
 }
 
 // On the local fleet, the members would pass on an address that bypasses the partitions of some of them.
@@ -95,6 +97,8 @@ func TestAddingByAddressNeedsOneAddressForEachNode(t *testing.T) {
 	require.Contains(t, placedTarget(t, operated).(target.FleetRequirer).Needs(), capability.NodeAddress)
 	byName := strings.Replace(operated, `&at={{.Addr "peer"}}`, "", 1)
 	require.Empty(t, placedTarget(t, byName).(target.FleetRequirer).Needs())
+	driven := placedTarget(t, whole+"driver: {program: sh, operations: [add, remove]}")
+	require.Contains(t, driven.(target.FleetRequirer).Needs(), capability.NodeAddress)
 }
 
 func TestAReplacementNeverFoundsACluster(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 )
 
 // Raft is the members' Raft library, and the format of its messages on their first port. sunder then checks those
-// messages, reads elections and snapshots in the library's log lines, and knows its bugs. With "build", a library that
-// go.mod requires needs no such field. See docs/your-system/target-files.md#raft-libraries.
+// messages, reads elections and snapshots in the library's log lines, and knows its bugs. With "build", go.mod
+// implies all of that except the check of syncs. See docs/your-system/target-files.md#raft-libraries.
 type Raft struct {
 	// Protocol is "hashicorp/raft" for that library's "NetworkTransport", or "etcd/rafthttp".
 	Protocol string `yaml:"protocol"`
@@ -24,7 +24,7 @@ type Raft struct {
 	// NoSync is true if members do not sync their logs, or keep them outside their data directories.
 	NoSync bool `yaml:"no_sync"`
 	// AllVote is true if all nodes are voters once they have joined. Only then are quorums checked. The request "add"
-	// and "majority: true" imply it.
+	// implies it.
 	AllVote bool `yaml:"all_vote"`
 }
 
@@ -49,10 +49,10 @@ func (d *Description) library() target.RaftProtocol {
 	return d.required
 }
 
-// implyClaim gives a file without a claim that of its library. A logger may drop those lines, so on go.mod's word alone
-// they must not be the only sign of a leader.
+// implyClaim gives a file without a claim that of its library. A logger may drop those lines, so they must not be the
+// only sign of a leader.
 func (d *Description) implyClaim() {
-	if logs := d.logs(); logs != nil && d.Claim == "" && d.Serves != servesByKey && (d.Raft != nil || d.hasStatus()) {
+	if logs := d.logs(); logs != nil && d.Claim == "" && d.hasStatus() {
 		d.claim = logs.Claim
 	}
 }
@@ -100,18 +100,18 @@ func (d *Description) tapped() bool { return d.Raft != nil || d.library() == tar
 
 // allVote reports whether every member is a voter once it has joined.
 func (d *Description) allVote() bool {
-	promised := d.Majority != nil && *d.Majority
-	return d.Raft != nil && d.Raft.AllVote || promised || d.offers(requestAdd)
+	return d.Raft != nil && d.Raft.AllVote || d.offers(requestAdd)
 }
 
 func (d *Description) raftWire() target.RaftWire {
 	if !d.tapped() {
 		return target.RaftWire{}
 	}
-	w := target.RaftWire{Protocol: d.library(), NoSync: d.Volatile, AllVote: d.allVote()}
+	w := target.RaftWire{Protocol: d.library(), AllVote: d.allVote()}
+	w.NoSync = true // go.mod does not say that the log is in the data directory
 	if d.Raft != nil {
 		w.Prefix = d.Raft.Prefix
-		w.NoSync = w.NoSync || d.Raft.NoSync
+		w.NoSync = d.Volatile || d.Raft.NoSync
 	}
 	return w
 }

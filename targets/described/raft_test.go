@@ -30,14 +30,16 @@ func TestTheLibraryIsKnown(t *testing.T) {
 		"shards":       {module: hashicorp, fields: "serves: by-key"},
 		"no transport": {etcd, status, []string{"leader"}, []history.Trait{history.ImpliedClaims}, false},
 		"no status":    {hashicorp, "", []string{"wire"}, []history.Trait{history.ImpliedTransport}, false},
-		"a majority": {
-			hashicorp, status + "majority: true", []string{"leader", "wire"},
+		"members that join": {
+			hashicorp, status + "add: {method: PUT, path: /}\nremove: {method: PUT, path: /}", []string{"leader", "wire"},
 			[]history.Trait{history.ImpliedClaims, history.ImpliedTransport}, true,
 		},
 		"the field": {
-			"", "raft: {protocol: hashicorp/raft}", []string{"leader", "wire"}, []history.Trait{history.ImpliedClaims}, false,
+			"", status + "raft: {protocol: hashicorp/raft}\nmajority: true", []string{"leader", "wire"},
+			[]history.Trait{history.ImpliedClaims}, false,
 		},
-		"its own claim": {"", "raft: {protocol: hashicorp/raft}\nclaim: 'won (\\d)'", []string{"leader", "wire"}, nil, false},
+		"the field without a status": {"", "raft: {protocol: hashicorp/raft}", []string{"wire"}, nil, false},
+		"its own claim":              {"", "raft: {protocol: hashicorp/raft}\nclaim: 'won (\\d)'", []string{"leader", "wire"}, nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -50,7 +52,9 @@ func TestTheLibraryIsKnown(t *testing.T) {
 			require.NoError(t, err)
 
 			require.Equal(t, c.checkers, system.(target.CheckerSelector).Checkers())
-			require.Equal(t, c.allVote, system.(target.Tappable).RaftWire().AllVote)
+			wire := system.(target.Tappable).RaftWire()
+			require.Equal(t, c.allVote, wire.AllVote)
+			require.Equal(t, slices.Contains(c.traits, history.ImpliedTransport), wire.NoSync)
 			for _, trait := range []history.Trait{history.ImpliedClaims, history.ImpliedTransport} {
 				require.Equal(t, slices.Contains(c.traits, trait), system.(target.TraitReporter).Traits()[trait], trait)
 			}

@@ -97,10 +97,11 @@ func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 		return nil, errors.Join(err, t.Close())
 	}
 	tells := d.hasStatus()
+	moves := d.namesReceiver() && d.clientsCan(capability.KV) // each leader is tested with a write of a key
 	switch {
-	case d.namesReceiver() && d.claim != nil:
+	case moves && d.claim != nil:
 		return claimingMoving{&claimingReporter{&reporting{t}}}, nil
-	case d.namesReceiver():
+	case moves:
 		return moving{&reporting{t}}, nil
 	case tells && d.claim != nil:
 		return &claimingReporter{&reporting{t}}, nil

@@ -33,6 +33,7 @@ func (t *Target) Unchecked() []string {
 	note(hasRequests && lacks(capability.ReplaceMember), "changes of members (add, remove)")
 	note(hasRequests && d.Majority == nil && !t.MajorityServes(), "a bare majority (majority)")
 	note(usesRaft && d.library() == "", "Raft's messages (raft)")
+	note(d.Raft == nil && d.tapped() && !d.Volatile, "syncs of Raft's log (raft)")
 	if missing == nil {
 		return nil
 	}

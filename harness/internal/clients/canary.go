@@ -69,6 +69,7 @@ func (c canary) work(loading, running context.Context) {
 
 // A sampler is a workload that can read a small sample of its keys, including those that the load has left behind.
 type sampler interface {
+	workload.Finalizer
 	SampleReads(calls int) []workload.Call
 }
 

@@ -93,22 +93,24 @@ func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
 	wg.Wait()
 }
 
-// ReadAt repeats the final reads at a member of a target file that has just become leader. The others may have been
-// answered from another member's state. It ends at the first error, which proves nothing.
-func (p *Pool) ReadAt(ctx context.Context, member string) {
-	for _, g := range p.groups {
-		finalizer, ok := g.Workload.(workload.Finalizer)
-		if _, samples := g.Workload.(sampler); !ok || !samples || !target.Adapts(p.Cluster.Target) {
-			continue
-		}
-		slot := slices.Index(g.nodes, member)
-		w := newWorker(p, g, g.clients+slot, slot)
-		for _, call := range finalizer.Final(int(g.calls.Load())) {
-			if w.attempt(ctx, call).Err != nil {
-				break
+// FinalReadsAt returns a function that repeats the final reads at a member of a target file, because they may have been
+// answered from another member's state. After an error, the next call goes on with the read that failed.
+func (p *Pool) FinalReadsAt(member string) func(context.Context) error {
+	i := slices.IndexFunc(p.groups, func(g *clientGroup) bool { _, ok := g.Workload.(sampler); return ok })
+	if i < 0 || !target.Adapts(p.Cluster.Target) {
+		return func(context.Context) error { return nil }
+	}
+	g, slot := p.groups[i], slices.Index(p.groups[i].nodes, member)
+	w := newWorker(p, g, g.clients+slot, slot)
+	reads := g.Workload.(sampler).Final(int(g.calls.Load()))
+	return func(ctx context.Context) error {
+		defer w.disconnect()
+		for ; len(reads) > 0; reads = reads[1:] {
+			if err := w.attempt(ctx, reads[0]).Err; err != nil {
+				return err
 			}
 		}
-		w.disconnect()
+		return nil
 	}
 }
 

@@ -41,16 +41,18 @@ type rotation struct {
 	mover   target.LeaderMover
 	// moved is when the last transfer to the current candidate was requested.
 	moved time.Time
+	// read makes the reads of the current candidate. It is nil for the first, which has answered the final reads.
+	read func(context.Context) error
 	// writes counts the writes, whose values are unique integers like those of the workload.
 	writes int
 }
 
 // RotateLeadership records for each member whether it leads, commits a write and replicates it to all others within
 // patience. It begins with the current leader, because a new one might repair what that one has neglected, and ends at
-// the first failure. It calls whileLeading with each successor.
+// the first failure. Each successor must also answer the reads that readsAt returns for it.
 func RotateLeadership(
 	ctx context.Context, record Recorder, cluster *control.Cluster, patience time.Duration,
-	whileLeading func(ctx context.Context, member string),
+	readsAt func(member string) func(context.Context) error,
 ) {
 	mover, ok := cluster.Target.(target.LeaderMover)
 	members := cluster.Members()
@@ -62,6 +64,9 @@ func RotateLeadership(
 	r := &rotation{cluster: cluster, mover: mover}
 	for i, name := range slices.Concat(members[first:], members[:first]) {
 		cpuWait := machine.WatchCPUWait(cluster.Processes())
+		if i > 0 {
+			r.read = readsAt(name)
+		}
 		turn := r.turn(ctx, name, patience)
 		turn.CPUWait = cpuWait()
 		if ctx.Err() != nil {
@@ -70,9 +75,6 @@ func RotateLeadership(
 		record.Observed(name, history.FLeadership, Encode(turn))
 		if turn.Why != "" {
 			return
-		}
-		if i > 0 {
-			whileLeading(ctx, name)
 		}
 	}
 }
@@ -129,6 +131,15 @@ func (r *rotation) turn(ctx context.Context, name string, patience time.Duration
 	})
 	stuck := func(name string) bool { return !progress[name].advancing(patience) }
 	l.Advancing = len(l.Behind) > 0 && !slices.ContainsFunc(l.Behind, stuck)
+
+	if l.Why == "" && r.read != nil {
+		l.Unread = !step(func(ctx context.Context) error {
+			if err := r.lead(ctx, name); err != nil {
+				return err
+			}
+			return r.read(ctx)
+		})
+	}
 	return l
 }
 
