@@ -123,7 +123,7 @@ func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) 
 		return b, err
 	}
 
-	// A named block may be in the start of a process. Random ones are meant for the process that ran when they were chosen.
+	// A named block may be in the start of a process. Random ones are meant for the process that runs now.
 	const retryInterval = 5 * time.Millisecond
 	awaitHit, err := setter.SetTrap(ctx, trap)
 	for err != nil && s.Block != "" && wait.Sleep(ctx, retryInterval) {

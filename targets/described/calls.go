@@ -30,7 +30,7 @@ func (d *Description) checkCalls() (field string, err error) {
 		return "driver", errors.New("a driver cannot be combined with the fields read, write, cas and delete, " +
 			"unless its only operations are status, transfer, snapshot, add and remove")
 	case !byHTTP && d.Driver != nil && !d.Driver.calls():
-		return "driver.operations", errors.New("a driver that does not call for clients needs the HTTP requests read and write")
+		return "driver.operations", errors.New("a driver without calls of clients needs the HTTP requests read and write")
 	case byHTTP && d.Maelstrom != "":
 		return "maelstrom", errors.New("a program for Maelstrom cannot have the HTTP requests read, write, cas and delete")
 	case !slices.Contains([]string{"", servesAll, servesLeader, servesByKey}, d.Serves):

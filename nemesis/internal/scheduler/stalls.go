@@ -140,7 +140,7 @@ func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
 	}
 }
 
-// besideAim stands for the target selector of a fault beside a stall. A reproducer lets such a fault wait for the stall.
+// besideAim stands for the target selector of a fault beside a stall. In a reproducer, that fault waits for the stall.
 const besideAim = "beside-stall"
 
 // A besideStall crashes a member or deposes the leader while a stall lasts.
