@@ -17,4 +17,4 @@ schedule:
     # No further heartbeat comes.
     - at 4300ms refuse n3 for 3s
     - at 7s kill n1 for 9s
-rate: {hits: 2, tries: 5, fleet: netns, of: sum0e14859ac9}
+rate: {hits: 4, tries: 5, fleet: netns, of: sum0e14859ac9}
