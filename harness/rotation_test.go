@@ -105,8 +105,8 @@ type unknownStore struct{ movable }
 func (unknownStore) Adapts() bool           { return true }
 func (unknownStore) OnlyLeaderServes() bool { return true }
 
-// unreadable is such a store, whose node n3 fails all reads once it leads.
-type unreadable struct{ unknownStore }
+// failingReads is such a store, whose node n3 fails all reads once it leads.
+type failingReads struct{ unknownStore }
 
 type writeOnly struct{ *harnesstest.Client }
 
@@ -114,7 +114,7 @@ func (writeOnly) Read(context.Context, string) (*string, history.Stamp, error) {
 	return nil, history.Stamp{}, errors.New("no index")
 }
 
-func (u unreadable) Dial(ctx context.Context, n node.Node) (target.Client, error) {
+func (u failingReads) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := u.Fake.Dial(ctx, n)
 	if err == nil && u.ledByN3() {
 		c = writeOnly{c.(*harnesstest.Client)}
@@ -126,7 +126,7 @@ func TestALeaderThatAnswersNoReadIsNoPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		test := newTest(t, fake, "none")
-		test.Target = unreadable{unknownStore{movable{Fake: fake, moved: make(chan struct{})}}}
+		test.Target = failingReads{unknownStore{movable{Fake: fake, moved: make(chan struct{})}}}
 		_, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 		require.Equal(t, checking.Unknown, results["recovery"].Verdict)

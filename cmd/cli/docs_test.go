@@ -53,6 +53,12 @@ func codeBlocks(t *testing.T, page, language string) (blocks []string) {
 	return blocks
 }
 
+// inTutorial reports whether a page is the tutorial, which works in its example's directory, and that has a file.
+func inTutorial(page, file string) bool {
+	_, err := os.Stat(file)
+	return err == nil && page == "docs/your-system/tutorial.md"
+}
+
 // sunder accepts every command in the manual, and can plan every run and score.
 func TestRunsInDocs(t *testing.T) {
 	pretendPython(t)
@@ -71,6 +77,9 @@ func TestRunsInDocs(t *testing.T) {
 				require.NoError(t, err, "%s: %s", page, line[0])
 			case args[0] == "run" && !slices.Contains(args, "--schedule") && !slices.Contains(args, "--source"): // the reader's files
 				runs++
+				if file := filepath.Join("docs/examples/hashicorp-raft", args[min(2, len(args)-1)]); inTutorial(page, file) {
+					args[2] = file
+				}
 				require.NoError(t, a.try(args[1:]), "%s: %s", page, line[0])
 			}
 		}

@@ -355,8 +355,9 @@ func TestADeletedKeyThatReturnsWithASnapshot(t *testing.T) {
 		read("n2", 70, 80, "1").read("n1", 90, 100, "null").history([]string{"linear"})
 	results, err := checkers.Default().Run(t.Context(), h, []string{"linear"}, checking.DefaultOptions())
 	require.NoError(t, err)
-	lines := Of(h, results).Lines()
-	require.Contains(t, lines, "but n1 had deleted the key at 0.040 s")
+	s := Of(h, results)
+	lines := s.Lines()
+	require.Contains(t, s.Headline, "but n1 had deleted the key at 0.040 s")
 	require.Contains(t, lines, "n2 installed a snapshot at 0.050 s.")
 	require.NotContains(t, lines, "n3")
 }

@@ -121,7 +121,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 	const driverProcess = "program: sh\ndriver:\n  program: sh\n  arguments: ['{{.Node}}']\n  operations: [read, write]\n"
 	for _, c := range []struct{ line, spoiled, want string }{
 		{"  program: sh", "  program: ./nowhere", "db.yaml:3:12: driver.program: stat"},
-		{"[read, write]", "[status]", "a driver that only has status needs the HTTP requests"},
+		{"[read, write]", "[status]", "a driver without calls of clients needs the HTTP requests"},
 		{"[read, write]", "[txn, cas]", "must include read, because it has cas"},
 		{"[read, write]", "[]", "driver.operations: the list is empty"},
 		{"  program: sh\n", "", "driver.program: the program of the driver is required"},

@@ -33,11 +33,13 @@ func TestTheTutorialsFile(t *testing.T) {
 func TestTheTutorialsService(t *testing.T) {
 	page, err := os.ReadFile("../../docs/your-system/tutorial.md")
 	require.NoError(t, err)
-	file, err := os.ReadFile("../../docs/examples/hashicorp-raft/kv.yaml")
-	require.NoError(t, err)
-	lines := slices.Collect(strings.Lines(string(file)))
-	for _, line := range lines[1:] {
-		require.Contains(t, string(page), "\n"+line)
+	for _, name := range []string{"first.yaml", "kv.yaml"} {
+		file, err := os.ReadFile("../../docs/examples/hashicorp-raft/" + name)
+		require.NoError(t, err)
+		lines := slices.Collect(strings.Lines(string(file)))
+		for _, line := range lines[1:] {
+			require.Contains(t, string(page), "\n"+line)
+		}
 	}
 }
 
