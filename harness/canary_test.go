@@ -43,11 +43,11 @@ func TestCanariesReadOldKeysAtAMemberThatReturns(t *testing.T) {
 			h, _, err := run(t, t.Context(), test)
 			require.NoError(t, err)
 
-			faults := h.Notes().Faults
-			healed := faults[len(faults)-2].Healing
-			readsFirstKey := false
+			final, _ := h.Notes().Phase(history.PhaseFinal)
+			retired, readsFirstKey := false, false
 			for c := range h.Calls() {
-				if h.Notes().ByCanary(c) && c.Node() == "n5" && c.Begin() > healed && c.Key() == "r0.0" {
+				retired = retired || c.Key() == "r0.2"
+				if retired && c.Begin() < final.From && c.Node() == "n5" && c.Key() == "r0.0" {
 					readsFirstKey = true
 				}
 			}

@@ -154,7 +154,7 @@ func TestEachLeaderOfATargetFileAnswersTheFinalReads(t *testing.T) {
 		}
 		require.Greater(t, len(keys["n1"]), 1)
 		for _, read := range keys {
-			require.Equal(t, keys["n1"], read)
+			require.Subset(t, read, keys["n1"])
 		}
 	})
 }

@@ -61,7 +61,9 @@ func TestOmittedFailovers(t *testing.T) {
 }
 
 func TestAnOmittedFollowerPartitionIsNamed(t *testing.T) {
-	isolate := func(node, a, b string) Impact { return Impact{Cut: append(Link{node, a}.Both(), Link{node, b}.Both()...)} }
+	isolate := func(node, a, b string) Impact {
+		return Impact{Cut: append(Link{node, a}.Both(), Link{node, b}.Both()...)}
+	}
 	omitted := []string{"No follower partition test: the time ran out."}
 	for name, c := range map[string]struct {
 		fault Fault

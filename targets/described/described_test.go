@@ -127,7 +127,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{"  program: sh\n", "", "driver.program: the program of the driver is required"},
 		{"{{.Node}}", "{{.Self}}", "db.yaml:4:15: driver.arguments[0]: "},
 		{"{{.Node}}", `{{.Addr "http"}}`, `there is no port "http"`},
-		{"write]", "update]", `driver.operations[1]: "update" is not one of read, write, cas, status`},
+		{"write]", "update]", `driver.operations[1]: "update" is not one of read, write, cas, delete, status`},
 		{", write]", "]", "db.yaml:5:15: driver.operations: the list must include write"},
 		{"write]", "write, status]\nstatus: {path: /, leader: l}", "db.yaml:6:9: status: use either an HTTP status or"},
 		{"driver:", "maelstrom: lin-kv\ndriver:", "db.yaml:2:12: maelstrom: a program for Maelstrom needs no driver"},
