@@ -124,10 +124,12 @@ while read -r call; do i=$((i+1)); echo "$call" >>` + calls + `; echo '{"id": '$
 	require.NoError(t, system.(target.LeaderMover).MoveLeaderTo(t.Context(), n1, n2))
 
 	const member = `"member":{"node":"n2","number":2,"incarnation":1,` +
-		`"addresses":{"client":"127.0.0.1:7001","peer":"127.0.0.1:7000"}}}` + "\n"
+		`"addresses":{"client":"127.0.0.1:7001","peer":"127.0.0.1:7000"}}}`
 	got, err := os.ReadFile(calls)
 	require.NoError(t, err)
-	require.Equal(t, `{"id":1,"op":"add-member",`+member+`{"id":2,"op":"transfer-leadership",`+member, string(got))
+	first, second, _ := strings.Cut(string(got), "\n")
+	require.JSONEq(t, `{"id":1,"op":"add-member",`+member, first)
+	require.JSONEq(t, `{"id":2,"op":"transfer-leadership",`+member, second)
 }
 
 func TestWrongRequests(t *testing.T) {
