@@ -117,7 +117,7 @@ type Description struct {
 	Status *Status `yaml:"status"`
 	// Claim is a regular expression for the line that a member logs when it becomes leader, with one group for the
 	// term. sunder then checks that no term has two leaders. Unlike a status, which is polled, the log misses no
-	// election. A known Raft library implies it.
+	// election. With a status, a known Raft library implies it.
 	Claim string `yaml:"claim"`
 	// SingleLeader is true if two leaders at the same time are a violation, as in a system without terms. It needs a
 	// status.
