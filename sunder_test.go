@@ -28,6 +28,15 @@ func aRaft(t *testing.T, bugs ...string) *raft.Target {
 	return target
 }
 
+// untilViolation returns a test that runs until its planted bug has shown. The bug needs a compare-and-set after another
+// client's write, and on a busy machine a fixed time may pass without one.
+func untilViolation(t *testing.T, dir string) harness.Test {
+	return harness.Test{
+		Target: aRaft(t, "cas-unchecked"), Nodes: 3, Clients: 3, Rate: 400, Lanes: sunder.NoFaults(),
+		FailFast: true, TimeLimit: 2 * time.Minute, Dir: dir,
+	}
+}
+
 // A test with only three fields set has faults, a verdict and a report.
 func TestMinimalTest(t *testing.T) {
 	t.Parallel()
@@ -60,9 +69,7 @@ func TestAViolationIsReported(t *testing.T) {
 	r := sunder.Runner{Judged: func(o sunder.Outcome) { judged = o.Verdict }}
 	r.Options.Accepted = []history.KnownBug{{ID: "OPS-1", Signatures: []string{"log/panic/oh"}, Tolerated: true}}
 	r.Options.FailOnBugs = []string{"OPS-1"}
-	o, err := r.Run(t.Context(), harness.Test{
-		Target: aRaft(t, "cas-unchecked"), TimeLimit: 2 * time.Second, Clients: 3, Rate: 400, Dir: t.TempDir(), Lanes: sunder.NoFaults(), Nodes: 3,
-	})
+	o, err := r.Run(t.Context(), untilViolation(t, t.TempDir()))
 	require.NoError(t, err)
 	require.Equal(t, checking.Invalid, o.Verdict)
 	require.Equal(t, checking.Invalid, judged)

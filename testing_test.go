@@ -32,9 +32,7 @@ func TestRequire(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	r := &recorder{T: t}
-	sunder.Require(r, harness.Test{
-		Target: aRaft(t, "cas-unchecked"), TimeLimit: 2 * time.Second, Clients: 3, Rate: 400, Dir: dir, Lanes: sunder.NoFaults(), Nodes: 3,
-	})
+	sunder.Require(r, untilViolation(t, dir))
 	text, err := os.ReadFile(filepath.Join(dir, "results.json"))
 	require.NoError(t, err)
 	var results struct {

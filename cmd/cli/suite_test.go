@@ -52,7 +52,7 @@ func TestSuite(t *testing.T) {
 flags: {time-limit: 3s, rate: 300, min-rate: 5, nodes: 3, hold: 400ms, rest: 300ms}
 runs:
   - nemesis: none
-    flags: {bug: cas-unchecked}
+    flags: {bug: cas-unchecked, keys: 1}
     expect: invalid
   - nemesis: none
     expect: invalid
