@@ -12,7 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// silence describes the calls that a node has left unanswered since its last response.
+// silence describes the calls that a node has left unanswered since its last response. Each of them began at or after
+// heard, so a call that the node may have answered never counts against it.
 type silence struct {
 	heard       time.Duration // the end of the last call that it answered or refused
 	calls       int
@@ -27,15 +28,23 @@ const memberHangs = "member-hangs"
 
 // silentMembers returns the members that neither answer nor refuse calls after the last heal. The final reads do not
 // show that where only the leader serves, and a status may come from a thread that does not hang.
+//
+// A silence is a violation only if nothing else explains it: the member was called for the whole recovery timeout after
+// the last heal, and the rest of the cluster served meanwhile. Any other silence gets a doubt, which makes it unknown.
 func (j *stallJudge) silentMembers(recovered checking.Result) (stalls []stall) {
-	h, members := j.h, j.notes.MembersAt(j.h.End())
-	healed, bound := lastHeal(j.notes), excuse.RecoverWithin(j.notes)
+	h := j.h
+	members := j.notes.MembersAt(h.End())
+	healed := lastHeal(j.notes)
+	bound := excuse.RecoverWithin(j.notes)
 	silences, refusals := silencesOf(h)
 	for _, node := range members {
 		s := silences[node]
-		if s.calls == 0 || h.Call(s.last).Begin() < healed || s.heard > healed && s.calls < minUnanswered {
+		notAsked := s.calls == 0 || h.Call(s.last).Begin() < healed
+		answeredLately := s.heard > healed && s.calls < minUnanswered
+		if notAsked || answeredLately {
 			continue
 		}
+
 		first, last := h.Op(s.first), h.Op(s.last)
 		during := interval{max(healed, first.Call.At), last.Return.At}
 		why := fmt.Sprintf("%s answers nothing from %s on: %s timed out, up to %s after the last heal (%s)",
@@ -80,11 +89,46 @@ func onlyLeaderServes(h *history.History) bool {
 }
 
 // silencesOf returns the silence of each node, and whether any node ever refused a call.
+//
+// A success or a refusal ends a node's silence, and a timeout extends it. Clients word their timeouts in many ways, so
+// durations tell the two errors apart: an error is a refusal if it comes promptly. Before the last heal, a fault may
+// delay a refusal, so it is enough that the same error usually comes promptly.
 func silencesOf(h *history.History) (byNode map[string]silence, refusals bool) {
-	notes, byNode := h.Notes(), map[string]silence{}
-	// Clients word their timeouts in many ways, so durations decide: an error is a response if it comes promptly. While
-	// faults may delay it, it is enough that it usually does.
-	healing := lastHeal(notes)
+	notes := h.Notes()
+	healed := lastHeal(notes)
+	promptness := promptnessOf(h)
+
+	byNode = map[string]silence{}
+	for c := range h.Calls() {
+		if notes.Lasts(c.F()) || c.Err() == history.OverLimit { // it waits on purpose, or was never sent
+			continue
+		}
+		s := byNode[c.Node()]
+		if c.Kind() == history.OK {
+			byNode[c.Node()] = silence{heard: max(s.heard, c.End())}
+			continue
+		}
+
+		end := h.Op(c.Index()).Return.At
+		delayedRefusal := c.Begin() < healed && promptness[c.Err()] > 0
+		switch {
+		case end == history.Never: // the history ended first
+		case delayedRefusal || endedPromptly(h, c):
+			s = silence{heard: max(s.heard, end)}
+			refusals = true
+		case c.Begin() >= s.heard:
+			s.calls++
+			s.first = cmp.Or(s.first, c.Index())
+			s.last = c.Index()
+		}
+		byNode[c.Node()] = s
+	}
+	return byNode, refusals
+}
+
+// promptnessOf returns, for each error, how many more of its calls ended promptly than late.
+func promptnessOf(h *history.History) map[string]int {
+	notes := h.Notes()
 	promptness := map[string]int{}
 	for c := range h.Calls() {
 		switch {
@@ -95,25 +139,7 @@ func silencesOf(h *history.History) (byNode map[string]silence, refusals bool) {
 			promptness[c.Err()]--
 		}
 	}
-	for c := range h.Calls() {
-		if notes.Lasts(c.F()) || c.Err() == history.OverLimit {
-			continue
-		}
-		s := byNode[c.Node()]
-		if c.Kind() == history.OK {
-			byNode[c.Node()] = silence{heard: max(s.heard, c.End())}
-			continue
-		}
-		switch end := h.Op(c.Index()).Return.At; {
-		case end == history.Never:
-		case c.Begin() < healing && promptness[c.Err()] > 0 || endedPromptly(h, c):
-			s, refusals = silence{heard: max(s.heard, end)}, true
-		case c.Begin() >= s.heard:
-			s.calls, s.first, s.last = s.calls+1, cmp.Or(s.first, c.Index()), c.Index()
-		}
-		byNode[c.Node()] = s
-	}
-	return byNode, refusals
+	return promptness
 }
 
 // endedPromptly reports whether a call ended within half of its timeout.
@@ -121,7 +147,9 @@ func endedPromptly(h *history.History, c history.Call) bool {
 	t, _ := h.Test()
 	timeout := cmp.Or(t.OpTimeout, time.Second)
 	// Canaries have random timeouts, which are at least this long. The final calls reuse their processes.
-	if final, ok := h.Notes().Phase(history.PhaseFinal); h.Notes().ByCanary(c) && (!ok || c.Begin() < final.From) {
+	final, reached := h.Notes().Phase(history.PhaseFinal)
+	beforeFinal := !reached || c.Begin() < final.From
+	if beforeFinal && h.Notes().ByCanary(c) {
 		timeout /= 4
 		if t.Timing != nil && t.Timing.Election > 0 {
 			timeout = min(timeout, t.Timing.Election/3)

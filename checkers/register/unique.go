@@ -253,6 +253,10 @@ func (g *graph) ancestors(v Value) []Value {
 
 // block returns the zone and the length of the block that starts at head. If the block contradicts real time, it
 // returns the values involved.
+//
+// It walks the chain in the only legal order, and keeps the latest call so far in z.last. The order contradicts real
+// time exactly if an operation returned before that call. A value's reads can be in any order among themselves, so they
+// are compared with z.last before their own calls raise it. Intervals are closed, so equal times are no contradiction.
 func (g *graph) block(head Value) (z rangedZone, length int, bad []Value) {
 	z.zone = zone{first: Never, last: earliest, head: head, byLast: head}
 	latest := head // the value that z.last comes from
