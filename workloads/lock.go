@@ -40,7 +40,6 @@ var _ interface {
 	workload.MinRateReporter
 	workload.OperationLister
 	harness.CompanionStarter
-	harness.ProgramChecker
 	target.CheckerSelector
 } = (*tenures)(nil)
 

@@ -3,14 +3,8 @@ package workloads
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"flag"
 	"fmt"
 	"os"
-	"os/exec"
-	"sync/atomic"
-	"testing"
-	"time"
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -25,18 +19,15 @@ const (
 	holderCommand = "holderd"
 )
 
-// servesCompanions records that this program calls [ServeIfNode].
-var servesCompanions atomic.Bool
-
 // ServeIfNode runs a companion of the workloads lock and election, and exits, if the program was started as one.
 // Otherwise it returns at once. On the local fleet these companions are processes of the running program, so a program
 // or a test that uses [NewLock] or [NewElection] calls it first, in main or TestMain. A test of a target from package
-// described need not.
+// described need not. A test binary that lacks the call runs its tests again as a companion; sunder refuses to start
+// a cluster there, so the launch fails with that remedy.
 //
 // The function newTarget creates the target whose locks a companion takes. Its argument is the name of the test's
 // target, About.Target, which defaults to the target's Name method or its type, such as "raft.Target".
 func ServeIfNode(newTarget func(name string) (target.Target, error)) {
-	servesCompanions.Store(true)
 	if len(os.Args) != 3 || os.Getenv(node.WatchdogEnv) == "" {
 		return
 	}
@@ -94,47 +85,4 @@ func (w *tenures) companionEnv(t *harness.Test) []string {
 		return s.CompanionEnv()
 	}
 	return nil
-}
-
-// CheckProgram returns an error if the running program is a test binary that would run its tests again instead of
-// serving the companions of t. Package sunder calls it before a run on the local fleet.
-func (w *tenures) CheckProgram(t *harness.Test) error {
-	if !testing.Testing() || servesCompanions.Load() || w.hostedTarget != "" || w.companionEnv(t) != nil {
-		return nil
-	}
-	ignored, err := ignoresCompanionCommands()
-	if ignored {
-		return fmt.Errorf("workload %s runs its clients as processes of this program, which does not serve them: "+
-			"call workloads.ServeIfNode first in TestMain", w.words.name)
-	}
-	return err
-}
-
-// probeEnv is set in a test binary that [ignoresCompanionCommands] starts.
-const probeEnv = "SUNDER_PROBE"
-
-// A probed test binary runs TestMain, but no test.
-func init() {
-	if testing.Testing() && os.Getenv(probeEnv) != "" {
-		testing.Init()
-		_ = flag.Set("test.run", "^$") // Init has declared the flag
-	}
-}
-
-// ignoresCompanionCommands starts this test binary as a companion with a malformed configuration. A TestMain that
-// serves the command in its own way fails on that; any other passes.
-func ignoresCompanionCommands() (bool, error) {
-	program, err := os.Executable()
-	if err != nil {
-		return false, err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	probe := exec.CommandContext(ctx, program, guardCommand, "{")
-	// Use descriptor 0 as the watchdog. It is at EOF, so the probe exits.
-	probe.Env = append(os.Environ(), probeEnv+"=1", node.WatchdogEnv+"=0")
-	if err = probe.Run(); errors.As(err, new(*exec.ExitError)) {
-		return false, nil
-	}
-	return err == nil, err
 }
