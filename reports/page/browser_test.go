@@ -99,12 +99,14 @@ func TestAPictureThatIsCutOffSaysSo(t *testing.T) {
 	require.NoError(t, chromedp.Do(p.Context, chromedp.Navigate(url)))
 	require.Zero(t, reportstest.Eval[int](t, p, `document.querySelectorAll('button.copy').length`), "the script ran")
 
-	const cutOff = `(w => w.scrollWidth > w.clientWidth)(document.querySelector('#story .wide'))`
-	const hinted = `document.querySelector('#story').innerText.includes('Scroll it sideways')`
-	for width, want := range map[int64]bool{400: true, 940: true, 970: false, 1280: false} {
+	const cutOff = `[...document.querySelectorAll('.wide:has(svg)')].map(w => w.scrollWidth > w.clientWidth)`
+	const hinted = `[...document.querySelectorAll('.wide:has(svg)')].map(w => w.querySelector('.scrolls')?.offsetHeight > 10)`
+	for width, storyIsCutOff := range map[int64]bool{400: true, 940: true, 970: false, 1280: false} {
 		require.NoError(t, chromedp.Do(p.Context, chromedp.EmulateViewport(width, 800)))
-		require.Equal(t, want, reportstest.Eval[bool](t, p, cutOff), "cut off at %d px", width)
-		require.Equal(t, want, reportstest.Eval[bool](t, p, hinted), "hint at %d px", width)
+		pictures := reportstest.Eval[[]bool](t, p, cutOff)
+		require.Greater(t, len(pictures), 1, "the story's picture and that of the proof's context")
+		require.Equal(t, storyIsCutOff, pictures[0], "at %d px", width)
+		require.Equal(t, pictures, reportstest.Eval[[]bool](t, p, hinted), "hints at %d px", width)
 	}
 }
 

@@ -53,7 +53,7 @@ func (p *Page) drawScene(h *history.History, s *story.Story) *drawing {
 		h: h, page: p, story: s, names: slices.Clone(p.leaders.nodes), held: p.held(s), from: history.Never,
 		rows: map[string][][]mark{}, colour: map[string]int{}, used: map[string]bool{},
 	}
-	c.W, c.Wide = sceneWidth, 900 // below this width, the style sheet shows the hint .scrolls
+	c.W, c.Wide = sceneWidth, 900
 	c.Label = "What happened, one row per node; the numbers refer to the sentences above"
 	c.measure()
 	c.placeFacts()

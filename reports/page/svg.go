@@ -19,7 +19,7 @@ type drawing struct {
 	// To, Left and Right describe the time axis of a zoomable picture: it runs from 0 to To seconds, between the x
 	// coordinates Left and Right.
 	To, Left, Right float64
-	// Wide is the minimum width in CSS pixels; narrower screens scroll.
+	// Wide is the minimum width in CSS pixels; narrower screens scroll, and say so.
 	Wide float64
 	// Narrow, if set, replaces the picture on a narrow screen.
 	Narrow *drawing
