@@ -22,7 +22,8 @@ const (
 	NotServing Reason = "not-serving"
 	// TooFrequent means that a tolerated bug showed more often than its bound allows, so another bug may hide behind it.
 	TooFrequent Reason = "too-frequent"
-	// Undecided means that a checker could not decide. It stands for the reason of a result that gives none.
+	// Undecided means that a checker could not decide, for example at its limit of time or memory. A result that gives
+	// no reason has this one.
 	Undecided Reason = "undecided"
 	// StoppedAtFinding means that the run or a checker stopped at a finding, which may hide others.
 	StoppedAtFinding Reason = "stopped-at-finding"

@@ -79,7 +79,7 @@ type Result struct {
 	Verdict  Verdict `json:"verdict"` // "valid", "invalid" or "unknown"
 	// Why explains the verdict in one sentence.
 	Why string `json:"why"`
-	// Reason classifies an unknown verdict, as in "tested-too-little". docs/reference/checking.md lists the reasons.
+	// Reason classifies an unknown verdict, as in "tested-too-little". docs/reference/checkers.md lists the reasons.
 	Reason Reason `json:"reason,omitempty"`
 	// Partial is set if the verdict is known, but further kinds of violation may have gone unnoticed. It is the reason.
 	Partial Reason `json:"partial,omitempty"`

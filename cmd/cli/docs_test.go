@@ -18,6 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -96,7 +98,6 @@ func TestFilesInDocs(t *testing.T) {
 		`(?m)^runs:`:             func(path string) error { _, err := a.readSuite(path); return err },
 		`^findings:\n`:           new(checkflags.Accept).Set,
 		`^(every: .*\n)?faults:`: schedule,
-		`^{"version": 1`:         schedule,
 		`^{"at":`: func(path string) error {
 			_, _, err := history.Read(bytes.NewReader(storedBytes(t, path)), path)
 			return err
@@ -116,6 +117,25 @@ func TestFilesInDocs(t *testing.T) {
 		}
 	}
 	require.Empty(t, unused)
+}
+
+// The manual has a history that fails each checker, and quotes what the checker says about it.
+func TestFailingHistoriesInDocs(t *testing.T) {
+	page := storedBytes(t, root, "docs/reference/checking.md")
+	example := regexp.MustCompile("(?s)```json\n(.*?)```\n\n```text\n((\\w+) (invalid|unknown) .*?)```")
+	var shown []string
+	for _, m := range example.FindAllStringSubmatch(string(page), -1) {
+		events, output, checker, verdict := m[1], m[2], m[3], m[4]
+		want := map[string]int{"invalid": child.Invalid, "unknown": child.Unknown}[verdict]
+		stdout := requireExit(t, want, "check", "--checker", checker, writeFile(t, "h.jsonl", events))
+		require.Contains(t, unwrapped(stdout), unwrapped(output))
+		require.NotContains(t, stdout, "malformed")
+		shown = append(shown, checker)
+	}
+
+	var all []string
+	each(Default().Checkers, func(name string, _ checking.Entry) { all = append(all, name) })
+	require.ElementsMatch(t, all, shown)
 }
 
 // Every relative link and image in a Markdown file leads to a file, and to a heading if it has an anchor.

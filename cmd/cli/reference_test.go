@@ -289,6 +289,28 @@ func checkersPage(t *testing.T, m *markdown, a app) {
 		}
 	}
 	m.table([]string{"anomaly", "meaning"}, rows)
+	reasonsTable(t, m)
+}
+
+// reasonsTable describes each reason with the comment of its constant.
+func reasonsTable(t *testing.T, m *markdown) {
+	m.text("## Reasons for unknown")
+	m.text("An unknown run has the first of these reasons that applies.")
+	var rows [][]string
+	for _, d := range declarationsOf(t, "checkers/checking/reason.go") {
+		group, ok := d.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
+			continue
+		}
+		for _, s := range group.Specs {
+			constant := s.(*ast.ValueSpec)
+			about, ok := strings.CutPrefix(constant.Doc.Text(), constant.Names[0].Name+" means that ")
+			require.True(t, ok, "%s needs a comment", constant.Names[0])
+			reason := checking.Reason(strings.Trim(constant.Values[0].(*ast.BasicLit).Value, `"`))
+			rows = append(rows, []string{code(reason), strings.TrimRight(about, ".\n"), reason.Remedy()})
+		}
+	}
+	m.table([]string{"reason", "meaning", "remedy"}, rows)
 }
 
 // serverTables writes the settings and the known bugs of a real server.
