@@ -81,8 +81,7 @@ var keepWrites = []string{
 }
 
 func (r Run) briefWrites() string {
-	var by []string
-	var readBack, exceptions bool
+	var checked, readBack, exceptions bool
 	for _, result := range r.Results {
 		readBack = readBack || result.Checker == "progress" && !result.Unchecked // it requires the final reads
 		if result.Unchecked || !result.FindsLostWrites {
@@ -94,26 +93,24 @@ func (r Run) briefWrites() string {
 			}
 		}
 		exceptions = exceptions || len(result.Tolerated) > 0 || result.Tally != nil && len(result.Tally.Excused) > 0
-		if !slices.Contains(by, result.Checker) {
-			by = append(by, result.Checker)
-		}
+		checked = true
 	}
 	switch {
-	case by == nil:
+	case !checked:
 		return "not checked: no checker of this run rules out lost writes"
 	case !r.wrote():
 		return "none was acknowledged"
 	case !readBack:
 		return "not checked: no checker confirmed the final reads"
 	}
-	text := "reads found no acknowledged write lost (checked by " + strings.Join(by, ", ")
+	text := "reads found no acknowledged write lost"
 	if exceptions {
-		text += "; except as excused below"
+		text += ", apart from excused cases"
 	}
 	if !mayHaveCrashed(r.History.Notes()) {
-		return text + "), but no node crashed, so durability was not tested"
+		return text + ", but no node crashed, so durability was not tested"
 	}
-	return text + ")"
+	return text
 }
 
 // mayHaveCrashed reports whether a confirmed fault killed a node without warning, or another tool may have.

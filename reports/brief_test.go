@@ -24,12 +24,12 @@ func TestWritesSurviveOnlyIfThatWasChecked(t *testing.T) {
 		result checking.Result
 		want   string
 	}{
-		{checking.Result{Checker: "linear", FindsLostWrites: true}, "no acknowledged write lost (checked by linear)"},
+		{checking.Result{Checker: "linear", FindsLostWrites: true}, "reads found no acknowledged write lost"},
 		{checking.Result{Checker: "mutex"}, "not checked"},
 		{checking.Result{Checker: "linear", FindsLostWrites: true, Unchecked: true}, "not checked"},
 		{checking.Result{Checker: "set", FindsLostWrites: true, Tolerated: accepted}, "may have been lost"},
 		{checking.Result{Checker: "tree", FindsLostWrites: true, Tolerated: []checking.Finding{{Anomaly: checking.Anomaly{Name: checking.IndexRegression}}}}, "no acknowledged write lost"},
-		{checking.Result{Checker: "set", FindsLostWrites: true, Tally: &checking.Tally{Excused: map[string]int{"x": 1}}}, "except as excused"},
+		{checking.Result{Checker: "set", FindsLostWrites: true, Tally: &checking.Tally{Excused: map[string]int{"x": 1}}}, "apart from excused cases"},
 	} {
 		r := Run{History: oneWrite(t), Results: []checking.Result{c.result}}
 		require.NotContains(t, r.briefWrites(), "no acknowledged write lost", "without final reads")

@@ -32,7 +32,7 @@ func (r Run) Overview() []Line {
 		lines = append(lines, Line{"maintenance", fmt.Sprintf("%s: %s", prose.Count(n, "orderly operation"), families)})
 	}
 	if omitted := notes.Omissions(); len(omitted) > 0 {
-		lines = append(lines, Line{"not done", strings.Join(omitted, " ")})
+		lines = append(lines, Line{"not tested", strings.Join(omitted, " ")})
 	}
 	lines = append(lines, Line{"cluster", cluster(t)})
 	if len(notes.EarlyExits) > 0 {
@@ -115,7 +115,11 @@ func (r Run) oneLeader() string {
 		return "not checked in this run"
 	}
 	verdict := checking.Worst(results)
-	why := results[slices.IndexFunc(results, func(result checking.Result) bool { return result.Verdict == verdict })].Why
+	first := results[slices.IndexFunc(results, func(result checking.Result) bool { return result.Verdict == verdict })]
+	why := first.Why
+	if verdict == checking.Valid && first.Subject == checking.OneLeaderPerTerm && first.Tally != nil {
+		why = prose.Count(first.Tally.Checked, "term") + " had a leader, and none had two"
+	}
 	switch {
 	case verdict == checking.Invalid:
 		return "NO: " + why

@@ -146,8 +146,8 @@ func (d deployment) test(t *testing.T, targetName string) {
 		// It would also refuse them if autopilot took the paused server's vote, so the deployment turns that off.
 		args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags+" --workload register,append", "pause leader", "kill leader")
 		stdout, stderr := live(t, child.Valid, args...)
-		require.Regexp(t, `leader +valid +\d terms? had a leader`, stdout)
-		require.Contains(t, stdout, "only sunder's own keys")
+		require.Regexp(t, `one leader +yes: \d terms? had a leader`, stdout)
+		require.Contains(t, unwrapped(stdout), "only sunder's own keys")
 		require.NotContains(t, stdout+stderr, deploymentSecret)
 		require.NoError(t, filepath.WalkDir(filepath.Dir(lastPage(stdout)), func(path string, _ fs.DirEntry, err error) error {
 			text, _ := os.ReadFile(path) // a directory has none

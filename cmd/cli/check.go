@@ -95,7 +95,7 @@ The report directory of one of etcd's robustness tests is read as well.`,
 	flags.StringVar(&workload, "workload", "", "check only this workload of a run that has several")
 	flags.Var(&from, "input", "format of the history: "+input.FormatNames())
 	checkFormat{&format, &from}.add(cmd.Flags())
-	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all checkers, evidence and timings")
 	check.Add(cmd.Flags())
 	return cmd
 }
@@ -173,7 +173,7 @@ search that was killed gets its final result, which includes its last run. With
 			return verdict
 		},
 	}
-	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all evidence and timings")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all checkers, evidence and timings")
 	cmd.Flags().StringVar(&memoryDir, "memory", "", "memory `directory` of a killed suite or search, to add its last run")
 	cmd.Flags().Uint32Var(&memoryLimit, "memory-limit", 500, "size of that directory in `MiB`")
 	check.Add(cmd.Flags())

@@ -171,7 +171,7 @@ func TestStaleReadsInContainers(t *testing.T) {
 	for target, weaker := range map[string]string{"etcd": "--serializable", "consul": "--consistency stale"} {
 		t.Run(target, func(t *testing.T) {
 			t.Parallel()
-			stdout, _ := live(t, child.Invalid, untilStale.run(t, staleReads+" --fleet docker --target "+target+" "+weaker, "isolate leader")...)
+			stdout, _ := live(t, child.Invalid, untilStale.run(t, staleReads+" --verbose --fleet docker --target "+target+" "+weaker, "isolate leader")...)
 			require.Regexp(t, notLinearizable, stdout)
 			require.Regexp(t, `leader +valid`, stdout)
 			page, err := os.ReadFile(lastLine(stdout))

@@ -82,7 +82,7 @@ func TestDeepFaultsThroughForwardedPorts(t *testing.T) {
 	doctor.Env = environment
 	require.Regexp(t, `(?m)^no   addresses `, liveProcess(t, doctor))
 
-	run := exec.Command(os.Args[0], slowElections.run(t, "--fleet docker --target etcd --speed 2",
+	run := exec.Command(os.Args[0], slowElections.run(t, "--fleet docker --target etcd --speed 2 --verbose",
 		"power:torn n1", "failpoint:crash:raftBeforeSave n2", "clients:answers n3", "replace n1")...)
 	run.Env = environment
 	output := liveProcess(t, run)
@@ -129,7 +129,7 @@ func TestAKilledControllerInContainers(t *testing.T) {
 	require.Equal(t, child.Valid, code)
 	require.Contains(t, stdout, "removed  "+run+": 4 containers, 1 networks, 7 volumes")
 	require.Empty(t, ours(t, run))
-	code, stdout, _ = typed(t, "check", c.dir)
+	code, stdout, _ = typed(t, "check", c.dir, "--verbose")
 	require.Equal(t, child.Unknown, code, stdout)
 	require.Regexp(t, `linear +valid`, stdout)
 }

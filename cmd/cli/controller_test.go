@@ -80,7 +80,7 @@ func TestAKilledController(t *testing.T) {
 	require.NoError(t, c.cmd.Process.Kill())
 	_ = c.cmd.Wait()
 	require.Eventually(t, func() bool { return len(c.nodes(t)) == 0 }, time.Minute, 10*time.Millisecond)
-	code, stdout, _ := typed(t, "check", c.dir)
+	code, stdout, _ := typed(t, "check", c.dir, "--verbose")
 	require.Equal(t, child.Unknown, code, stdout)
 	require.Regexp(t, `linear +valid`, stdout)
 	require.Regexp(t, `progress +unknown`, stdout)

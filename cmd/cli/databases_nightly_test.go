@@ -29,7 +29,7 @@ func TestTheExampleDatabases(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			needNamespaces(t, "example:"+c.example)
-			args := strings.Fields("run --seed 1 --time-limit 10s --recover-timeout 10s --nemesis none --target example:" + c.example + " " + c.flags)
+			args := strings.Fields("run -v --seed 1 --time-limit 10s --recover-timeout 10s --nemesis none --target example:" + c.example + " " + c.flags)
 			if c.targetFlag != "" {
 				args = append(args, "--target-flag", c.targetFlag)
 			}

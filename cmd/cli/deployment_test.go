@@ -18,7 +18,7 @@ func TestServerConfigurations(t *testing.T) {
 	for target, file := range map[string]string{"etcd": "etcd.yaml", "consul": "consul.hcl"} {
 		t.Run(target, func(t *testing.T) {
 			t.Parallel()
-			flags := "--target " + target + " --auth --workload access,register --server-config ../../docs/examples/deployment/" + file
+			flags := "--target " + target + " --verbose --auth --workload access,register --server-config ../../docs/examples/deployment/" + file
 			args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags, "kill leader")
 			stdout, stderr := live(t, child.Valid, args...)
 			require.Regexp(t, `linear \(access\) +valid`, stdout)

@@ -66,8 +66,8 @@ var untilStale = timetable{hold: 15 * time.Second, tail: 2 * time.Second}
 const staleReads = "--canaries --fail-fast"
 
 // notLinearizable matches the finding of a stale read. If the server has versions, it depends on the overlap of calls
-// whether the values alone prove it.
-const notLinearizable = `linear +invalid +key \S+ (is not linearizable|contradicts its versions)`
+// whether the values alone prove it. If a later key has a worse anomaly, the line describes that one.
+const notLinearizable = `linear +invalid +key \S+( is not linearizable| contradicts its versions|: )`
 
 // starvedRun matches the summary of a run that has no verdict because the machine was busy.
 var starvedRun = regexp.MustCompile(`(?m)^UNKNOWN  .*; the machine was starved`)

@@ -190,8 +190,11 @@ func (f *runFlags) printResult(say, stderr io.Writer, p *spec.Plan, o sunder.Out
 	f.say(console.New(say), o)
 	fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	repeatable := !f.spec.Manual && p.Mode == nil
-	if o.Verdict == checking.Invalid && repeatable {
-		fmt.Fprintf(say, "next: sunder shrink %[1]s, or sunder repeat %[1]s\n", child.Quote(shortPath(o.Dir)))
+	switch dir := child.Quote(shortPath(o.Dir)); {
+	case o.Verdict == checking.Invalid && repeatable:
+		fmt.Fprintf(say, "next: sunder shrink %[1]s, or sunder repeat %[1]s\n", dir)
+	case o.Verdict != checking.Valid && !f.verbose:
+		fmt.Fprintf(say, "next: sunder check %s --verbose\n", dir)
 	}
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,33 +13,36 @@ import (
 )
 
 func TestSummaryOfAValidRun(t *testing.T) {
-	t.Setenv("COLUMNS", "80")
 	dir := recorded(t, "raft-valid")
-	summary := requireExit(t, child.Valid, "check", dir)
-	requireFits(t, summary, 21, 80)
-	parts := strings.Split(summary, "\n\n")
-	require.Len(t, parts, 4)
-	brief, rest, checkers := parts[0], parts[1]+"\n\n"+parts[3], parts[2]
-	require.Regexp(t, `^linearizable yes \(checked by linear\) one leader yes: .* faults 5 confirmed: .* on the fleet local `+
-		`writes reads found no acknowledged write lost \(checked by linear\) `+
-		`outage longest 371ms without a successful write.* settings the target's test settings`, unwrapped(brief))
-	require.Regexp(t, `^([a-z ]{10}valid    \S.*\n){2}`, checkers+"\n")
-	require.Contains(t, checkers, "others    valid    linear, ")
+	summary := unwrapped(requireExit(t, child.Valid, "check", dir))
+	require.Regexp(t, `^linearizable yes \(checked by linear\) one leader yes: .* faults 5 confirmed: .* `+
+		`writes reads found no acknowledged write lost outage longest 371ms without a successful write; `+
+		`failover median 237ms, max 255ms settings the target's test settings.* checkers 8 passed; `, summary)
 	// The history has 681 ok and 35 fail, of which 11 are mismatches.
-	require.Contains(t, checkers, "692 calls completed, 24 without effect, 1 indeterminate")
-	require.Contains(t, rest, "failover  median 237ms, max 255ms (2 failovers in 5 faults)\n")
-	require.Regexp(t, `downtime  median \d+ms, max 371ms \(5 faults\)`, rest)
-	require.Contains(t, rest, "coverage  9 of 30 goals reached\n\nVALID  raft/register/mix seed 1")
+	require.Contains(t, summary, "calls 692 completed, 24 without effect, 1 indeterminate (cas, read, write)")
+	require.Contains(t, summary, "coverage 9 of 30 goals reached VALID raft/register/mix seed 1")
+	require.NotContains(t, summary, "linear valid")
 
-	t.Setenv("COLUMNS", "200")
-	requireFits(t, requireExit(t, child.Valid, "check", dir), 21, 100)
-
-	verbose := requireExit(t, child.Valid, "check", dir, "--verbose")
-	require.NotContains(t, verbose, "…")
-	require.Contains(t, verbose, "failover  kill: median 220ms, max 220ms (1 failover in 2 faults)\n")
-	require.Contains(t, unwrapped(verbose), "cas 135 ok, 11 mismatch, 2 fail, 0 info")
-	require.Contains(t, unwrapped(verbose), "missed: ")
+	verbose := unwrapped(requireExit(t, child.Valid, "check", dir, "--verbose"))
+	require.Contains(t, verbose, "linear valid")
+	require.Contains(t, verbose, "failover median 237ms, max 255ms (2 failovers in 5 faults")
+	require.Contains(t, verbose, "kill: median 220ms, max 220ms (1 failover in 2 faults)")
+	require.Contains(t, verbose, "cas 135 ok, 11 mismatch, 2 fail, 0 info")
+	require.Contains(t, verbose, "missed: ")
 	require.Regexp(t, `\(\d+\.\d\d s\)`, verbose)
+}
+
+// A default run of etcd has the most to say. The four lines after the summary bring it to 20.
+func TestAValidSummaryFitsOneScreen(t *testing.T) {
+	history := filepath.Join(root, "checkers/internal/planting/testdata/etcd-default.jsonl.zst")
+	for _, columns := range []string{"", "100", "200"} { // without a width, the output is a pipe or a CI log
+		t.Setenv("COLUMNS", columns)
+		summary, _, _ := strings.Cut(requireExit(t, child.Valid, "check", history), "\nVALID  ")
+		requireFits(t, summary, 16, 100)
+		require.Contains(t, unwrapped(summary), "known bugs tolerated etcd#13871 (3 times), etcd#22209 (17 times), "+
+			"etcd#22445, etcd/limit-before-sort (3 times)")
+		require.Contains(t, summary, "12 % in stored, 5 % in progress, under 2 % in 4 checkers")
+	}
 }
 
 func TestSummaryOfAViolation(t *testing.T) {
@@ -46,13 +50,26 @@ func TestSummaryOfAViolation(t *testing.T) {
 	summary := requireExit(t, child.Invalid, "check", dir)
 	require.Regexp(t, `(?m)^planted +found `, summary)
 	require.Regexp(t, `(?m)^progress +skipped `, summary)
-	require.Contains(t, summary, "failover  not measured: ")
+	require.NotRegexp(t, `(?m)^\w+ +valid `, summary)
 	require.Contains(t, summary, "finding: monotonic/forgotten-term\nINVALID  ", "findings stand next to the verdict")
+
+	// The checker's first finding is a stale read of another key. Its line, the picture and the story show the worst.
+	require.Regexp(t, `(?s)linear +invalid +key r7\.0: n1 acknowledged 20001 .*key r7\.0: 2 of its 28 operations.*`+
+		`Lost write: n1 acknowledged 20001 `, summary)
+	require.NotContains(t, summary, "r3.0")
 
 	picture := regexp.MustCompile(`(?m)^    ! `)
 	require.Len(t, picture.FindAllString(summary, -1), 1)
 	require.Len(t, picture.FindAllString(requireExit(t, child.Invalid, "check", dir, "-v"), -1), 4,
 		"three keys, and one more with another anomaly")
+}
+
+// The story is about two leaders, so the proof of the broken lease is not drawn beside it.
+func TestASummaryDrawsOnlyTheProofOfItsStory(t *testing.T) {
+	summary := requireExit(t, child.Invalid, "check", recorded(t, "redis-lease"))
+	require.Contains(t, summary, "Two leaders at once: ")
+	require.NotContains(t, summary, "how its lease was broken")
+	require.Contains(t, summary, "--verbose and the report show 1 other proof.")
 }
 
 func TestIntroduction(t *testing.T) {

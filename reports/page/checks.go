@@ -13,21 +13,11 @@ type check struct {
 // checks returns a row for each result.
 func (p *Page) checks() []check {
 	rows := make([]check, len(p.Results))
-	var told *checking.Finding
-	var row *check
-	s := p.Summary.Story
 	for i, r := range p.Results {
 		rows[i].Result = r
-		// A story explains the earliest finding of its anomaly. Its checker has one result for each workload.
-		for _, f := range r.Findings {
-			sameKind := s != nil && r.Checker == s.Checker && f.Anomaly.Name == s.Anomaly
-			if sameKind && (told == nil || f.At < told.At) {
-				told, row = &f, &rows[i]
-			}
-		}
 	}
-	if told != nil && len(row.Findings) > 1 {
-		row.Told = told
+	if i, finding := p.Summary.Story.Source(p.Results); i >= 0 && len(rows[i].Findings) > 1 {
+		rows[i].Told = &rows[i].Findings[finding]
 	}
 	return rows
 }

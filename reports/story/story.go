@@ -76,6 +76,22 @@ func (s *Story) Explains(h *history.History, t checking.Timeline) bool {
 	})
 }
 
+// Source returns the index of the result whose finding the story explains, and the index of that finding in it. Both are
+// -1 if there is none, as for a nil story.
+func (s *Story) Source(results []checking.Result) (result, finding int) {
+	result, finding = -1, -1
+	// A story explains the earliest finding of its anomaly. Its checker has one result for each workload.
+	for i, r := range results {
+		for j, f := range r.Findings {
+			sameKind := s != nil && r.Checker == s.Checker && f.Anomaly.Name == s.Anomaly
+			if sameKind && (result < 0 || f.At < results[result].Findings[finding].At) {
+				result, finding = i, j
+			}
+		}
+	}
+	return result, finding
+}
+
 // Fact is an observation from the history.
 type Fact struct {
 	At    time.Duration `json:"at_ns"` // when it happened

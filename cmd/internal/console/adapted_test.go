@@ -23,7 +23,9 @@ func TestTheSummarySaysWhatWasPromisedAndLeftOut(t *testing.T) {
 	s := Summary{History: h}
 	require.Equal(t, []Row{{"promise", "eventual"}}, s.promise())
 	rows := s.adapted()
-	require.Len(t, rows, 2)
+	require.Len(t, rows, 1)
 	require.Contains(t, rows[0].Text, "at most 40 calls a second")
-	require.Contains(t, rows[1].Text, "the run was too short")
+	require.Equal(t, []Row{
+		{"not tested", "faults of more than 30s, after which retries can repeat writes; use --time-limit 5m"},
+	}, s.unchecked())
 }

@@ -12,21 +12,22 @@ import (
 	"github.com/sunder-dev/sunder/harness/prose"
 )
 
-// failover reports the failover time and the time without writes, with the size of each sample. It lists the kinds of
-// faults one by one if the user has chosen them, or asks for details.
+// measuresFailover reports whether the purpose of the run was to measure failover time.
+func (s Summary) measuresFailover() bool {
+	t, _ := s.History.Test()
+	return strings.HasPrefix(t.Nemesis, "failover")
+}
+
+// failover reports the failover time and the time without writes for each kind of fault, with the size of each sample.
+// A verbose summary has the totals too.
 func (s Summary) failover() []Row {
 	all, notes := liveness.Failovers(s.History), s.History.Notes()
 	if len(all) == 0 {
 		return nil
 	}
 	samples := liveness.FailoverSamples(s.History)
-	unnamed := func(f liveness.Failover) bool { return !strings.Contains(notes.Test.Nemesis, f.Fault) }
-	detailed := s.Verbose || !slices.ContainsFunc(all, unnamed) || strings.HasPrefix(notes.Test.Nemesis, "failover")
-	switch {
-	case !detailed:
-		all = all[:1]
-	case len(all) == 2:
-		all = all[1:] // the total would repeat it
+	if kinds := len(all) - 1; kinds == 1 || kinds > 1 && !s.Verbose { // the total of one kind would repeat it
+		all = all[1:]
 	}
 	caveat := liveness.TimingCaveat(*notes.Test)
 	if caveat != "" {

@@ -3,7 +3,6 @@ package console
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/waypoint"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
@@ -22,112 +22,129 @@ type Summary struct {
 	Results []checking.Result
 	// Story explains the violation; it is nil if there is none.
 	Story *story.Story
-	// Verbose adds timings, all evidence, and the coverage goals that were missed, and shortens nothing.
+	// Verbose adds all checkers with their timings, all evidence, and the coverage goals that were missed.
 	Verbose bool
 }
 
 func (s Summary) run() reports.Run { return reports.Run{History: s.History, Results: s.Results} }
 
-// compactWidth limits the width of a compact summary.
-const compactWidth = 100
-
-// Summary prints the overview of a run, the thresholds and measurements, a line for each checker, the explanation of
-// a violation, and the findings. Print the verdict next, so that known bugs and its reason stand beside it.
+// Summary prints what a check has found. Print the verdict next, so that known bugs and its reason stand beside it.
 //
-// On a terminal, the summary of a valid run is compact unless it is verbose: checkers with nothing to add share a line.
+// A valid run gets one screen of answers. Any other gets the checkers that did not pass, the explanation of a violation,
+// and the findings. A verbose summary lists all checkers, and so does that of a history that sunder did not record.
 func (p Printer) Summary(s Summary) {
 	overview := s.run().Overview()
-	listed := s.Results
-	var plain []string
-	if p.Width > 0 && !s.Verbose && overview != nil && checking.Worst(s.Results) == checking.Valid {
-		p.Width = min(p.Width, compactWidth)
-		listed, plain = splitPlain(s.Results)
+	listsAll := s.Verbose || overview == nil
+	if !listsAll && checking.Worst(s.Results) == checking.Valid {
+		p.oneScreen(s)
+		return
 	}
 
-	width, statusWidth := len("monotonic"), 8 // so that most runs have the same layout
-	for _, r := range listed {
-		width, statusWidth = max(width, len(r.Name())), max(statusWidth, len(s.status(r)))
-	}
-	results := func(thresholds bool) {
-		for _, r := range listed {
-			if (r.Checker == "threshold") == thresholds {
-				p.result(s, r, width, statusWidth)
-			}
-		}
-	}
+	var rows []Row
 	for _, line := range overview {
-		p.Item(fmt.Sprintf("%-13s", line.Label), line.Text)
+		rows = append(rows, Row{line.Label, line.Text})
 	}
-	if overview != nil {
-		fmt.Fprintln(p)
-	}
-	results(true)
-	rows := slices.Concat(s.promise(), s.adapted(), s.failover(), s.coverage(), s.unchecked())
-	for _, r := range rows {
-		p.Item(fmt.Sprintf("%-*s ", width, r.Name), r.Text)
+	if listsAll {
+		rows = slices.Concat(rows, s.unchecked(), s.promise(), s.adapted(), s.failover(), s.coverage())
+	} else if s.measuresFailover() {
+		rows = append(rows, s.failover()...)
 	}
 	if len(rows) > 0 {
+		p.rows(rows)
 		fmt.Fprintln(p)
 	}
-	results(false)
-	if plain != nil {
-		p.Item(fmt.Sprintf("%-*s %-*s ", width, "others", statusWidth, checking.Valid),
-			strings.Join(plain, ", ")+"; --verbose has the details")
-	}
+
+	p.results(s, listsAll)
 	p.timelines(s)
+	p.story(s)
+	fmt.Fprintln(p)
+
+	p.findings(s)
+	if checking.Worst(s.Results) == checking.Unknown {
+		p.whyUnknown(s, listsAll)
+	}
+}
+
+// whyUnknown prints the reason for an unknown verdict, unless the table has nothing else, and the remedy.
+func (p Printer) whyUnknown(s Summary, listedAll bool) {
+	unknown := slices.DeleteFunc(slices.Clone(s.Results), func(r checking.Result) bool {
+		return r.Verdict != checking.Unknown
+	})
+	if listedAll || len(unknown) != 1 {
+		p.Item("why unknown: ", s.run().Sentence())
+	}
+	if cause, ok := checking.MostSerious(s.Results); ok {
+		p.Item(string(cause.Reason)+": ", cause.Reason.Remedy())
+	}
+}
+
+// results prints the table of checkers: all of them, or those that did not pass and that of a planted bug.
+func (p Printer) results(s Summary, all bool) {
+	var listed []int
+	width := labelWidth - 1
+	statusWidth := len("unknown ")
+	for i, r := range s.Results {
+		if all || r.Verdict != checking.Valid || r.Checker == "planted" {
+			listed = append(listed, i)
+			width = max(width, len(r.Name()))
+			statusWidth = max(statusWidth, len(s.status(r)))
+		}
+	}
+
+	explained, finding := s.Story.Source(s.Results)
+	for _, i := range listed {
+		r := s.Results[i]
+		name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
+		status := fmt.Sprintf("%-*s ", statusWidth, s.status(r))
+		indent := len(name) + len(status)
+		if !r.Unchecked {
+			status = p.colour(r.Verdict, status)
+		}
+
+		lines := []string{s.reason(r)}
+		if i == explained && finding > 0 { // the reason describes the first finding, and the story the worst
+			lines = slices.Insert(lines, 0, s.describe(r.Findings[finding]))
+			if !s.Verbose {
+				lines = lines[:1]
+			}
+		}
+		if t := r.Tally; t != nil && (s.Verbose || len(t.Excused) > 0 || t.Undecided > 0) {
+			lines = append(lines, t.String())
+		}
+
+		p.item(name+status, indent, lines[0])
+		for _, line := range lines[1:] {
+			p.Item(strings.Repeat(" ", indent), line)
+		}
+	}
+}
+
+// describe returns the text of a finding, with what the target's documentation says about such violations.
+func (s Summary) describe(f checking.Finding) string {
+	text := f.Anomaly.Why
+	if f.Key != "" {
+		text = fmt.Sprintf("key %.80s: %s", f.Key, text)
+	}
+	if t, _ := s.History.Test(); t.Caveat != "" {
+		text += "; " + t.Caveat
+	}
+	return text
+}
+
+// story prints the explanation of the worst violation.
+func (p Printer) story(s Summary) {
 	if suspects := story.Suspects(s.History, s.Results); suspects != "" {
 		fmt.Fprintln(p)
 		p.Linef("%s", suspects)
 	}
-	if s.Story != nil {
-		fmt.Fprintln(p)
-		p.Linef("%s", s.Story.Headline)
-		for _, fact := range strings.Split(s.Story.Lines(), "\n")[1:] {
-			p.Item("    ", strings.TrimSpace(fact))
-		}
+	if s.Story == nil {
+		return
 	}
+
 	fmt.Fprintln(p)
-	p.findings(s)
-	if checking.Worst(s.Results) == checking.Unknown {
-		p.Item("why unknown: ", s.run().Sentence())
-		if cause, ok := checking.MostSerious(s.Results); ok {
-			p.Item(string(cause.Reason)+": ", cause.Reason.Remedy())
-		}
-	}
-}
-
-// splitPlain separates the names of the checkers that passed everything without an excuse, and measured nothing.
-func splitPlain(results []checking.Result) (others []checking.Result, plain []string) {
-	for _, r := range results {
-		excused := r.Tally != nil && len(r.Tally.Excused) > 0
-		if excused || r.Unchecked || r.Checker == "threshold" || r.Checker == "stats" {
-			others = append(others, r)
-		} else {
-			plain = append(plain, r.Name())
-		}
-	}
-	return others, plain
-}
-
-// result prints the line of a checker. Its excused shares are never shortened: they get a second line if need be.
-func (p Printer) result(s Summary, r checking.Result, width, statusWidth int) {
-	name := fmt.Sprintf("%-*s ", width, EscapeLine(r.Name()))
-	status := fmt.Sprintf("%-*s ", statusWidth, s.status(r))
-	indent := len(name) + len(status)
-	if !r.Unchecked {
-		status = p.colour(r.Verdict, status)
-	}
-	room := p.column(indent)
-	switch t := r.Tally; {
-	case t == nil || !s.Verbose && len(t.Excused) == 0 && t.Undecided == 0:
-		p.item(name+status, indent, s.reason(r, room))
-	case s.Verbose || r.Verdict != checking.Valid:
-		p.item(name+status, indent, s.reason(r, room))
-		p.Item(strings.Repeat(" ", indent), t.String())
-	case room == 0 || r.Checker == "stats": // it names the operations that were not tested
-		p.item(name+status, indent, s.reason(r, room)+"; "+t.String())
-	default:
-		p.item(name+status, indent, t.String())
+	p.Linef("%s", s.Story.Headline)
+	for _, fact := range strings.Split(s.Story.Lines(), "\n")[1:] {
+		p.Item("    ", strings.TrimSpace(fact))
 	}
 }
 
@@ -143,7 +160,7 @@ func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 	if starved := liveness.Starved(h); starved != "" {
 		about += "; " + starved
 	}
-	p.Width = min(p.Width, compactWidth)
+	p.Width = min(p.Width, screenWidth)
 	p.item(p.colour(v, word)+"  ", len(word)+2, about)
 }
 
@@ -163,44 +180,23 @@ func (s Summary) status(r checking.Result) string {
 	return r.Status()
 }
 
-// reason returns the text of a result. Only a pass is shortened to fit one line of the given width.
-func (s Summary) reason(r checking.Result, width int) string {
-	switch {
-	case s.Verbose:
+// reason returns the text of a result.
+func (s Summary) reason(r checking.Result) string {
+	if s.Verbose {
 		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Took.Seconds())
-	case r.Verdict != checking.Valid || r.Checker == "threshold":
-		return r.Why
 	}
-	if counts := attached[map[string]liveness.Counts](liveness.KindCounts, r); len(counts) > 0 {
-		return totals(counts[0])
-	}
-	return Clip(EscapeLine(r.Why), width)
+	return r.Why
 }
 
-// totals adds up the calls of all operations. A compare-and-set that found another value got a correct answer, so it
-// counts as completed.
-func totals(counts map[string]liveness.Counts) string {
-	var completed, failed, indeterminate int
-	var untested []string
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		c := counts[name]
-		completed, failed, indeterminate = completed+c.OK+c.Mismatch, failed+c.Fail-c.Mismatch, indeterminate+c.Info
-		if c.OK == 0 {
-			untested = append(untested, name)
-		}
-	}
-	text := fmt.Sprintf("%s completed, %d without effect, %d indeterminate",
-		prose.Count(completed, "call"), failed, indeterminate)
-	if len(untested) > 0 {
-		text += "; not tested: " + strings.Join(untested, ", ")
-	}
-	return text
-}
-
+// unchecked lists what the target or the length of the run ruled out.
 func (s Summary) unchecked() (rows []Row) {
 	t, _ := s.History.Test()
 	for _, what := range t.Unchecked {
-		rows = append(rows, Row{"unchecked", OneLine(what)})
+		rows = append(rows, Row{notTested, OneLine(what)})
+	}
+	if long, _, needed := s.longFaults(); needed && long == 0 {
+		rows = append(rows, Row{notTested, fmt.Sprintf(
+			"faults of more than %s, after which retries can repeat writes; use --time-limit 5m", target.LongFault)})
 	}
 	return rows
 }
@@ -244,35 +240,52 @@ func (s Summary) missed(names []string) string {
 	return "; missed: " + strings.Join(names, "; ")
 }
 
-// timelines prints the evidence of violations as text pictures, which wrapping would destroy.
+// timelines prints the evidence of violations as text pictures, which wrapping would destroy. Unless the summary is
+// verbose, that is only the evidence of the story's violation.
 func (p Printer) timelines(s Summary) {
 	all := attached[checking.Timeline](checking.KindTimeline, s.Results...)
-	if i := slices.IndexFunc(all, func(t checking.Timeline) bool { return s.Story.Explains(s.History, t) }); i > 0 {
-		all[0], all[i] = all[i], all[0]
+	explained := slices.IndexFunc(all, func(t checking.Timeline) bool { return s.Story.Explains(s.History, t) })
+	if explained > 0 {
+		all[0], all[explained] = all[explained], all[0]
 	}
-	for i, t := range all {
-		if i > 0 && !s.Verbose {
-			p.Item("    ", fmt.Sprintf("--verbose and the report show %d more.", len(all)-1))
-			return
-		}
+
+	shown := all
+	switch {
+	case s.Verbose:
+	case explained < 0:
+		shown = nil
+	default:
+		shown = all[:1]
+	}
+	for _, t := range shown {
 		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(Escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
+	}
+	if more := len(all) - len(shown); more > 0 {
+		p.Item("    ", fmt.Sprintf("--verbose and the report show %s.", prose.Count(more, "other proof")))
 	}
 }
 
 // findings lists the distinct findings by signature, and the known bugs that affect the verdict.
 func (p Printer) findings(s Summary) {
-	listed := map[string]bool{}
+	var signatures []string
+	counts := map[string]int{}
 	for _, r := range s.Results {
 		for _, f := range r.Findings {
-			text := f.Signature
-			if f.Repeats > 0 {
-				text += fmt.Sprintf(" (%d times)", f.Repeats+1)
+			if counts[f.Signature] == 0 {
+				signatures = append(signatures, f.Signature)
 			}
-			if !listed[text] {
-				listed[text] = true
-				p.Item("finding: ", text)
-			}
+			counts[f.Signature] += 1 + f.Repeats
 		}
+	}
+	for _, signature := range signatures {
+		p.Item("finding: ", signature+times(counts[signature]))
+	}
+
+	if !s.Verbose {
+		for _, row := range s.knownBugs() {
+			p.Item("known bug: ", row.Text)
+		}
+		return
 	}
 	for _, bug := range s.run().KnownBugs() {
 		p.Item("known bug: ", strings.TrimSuffix(bug.Label+": "+bug.Text, ": "))

@@ -1,0 +1,249 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/harness/prose"
+)
+
+// The size of a valid run's summary. With a blank line, the verdict, the command that repeats the run and the path of
+// the report, it has 20 lines.
+const (
+	screenWidth = 100
+	screenLines = 16
+)
+
+// labelWidth is the width of the labels of a summary, and of the space after them.
+const labelWidth = len("linearizable ")
+
+// oneScreen prints the summary of a valid run. The answers and their qualifications are never shortened, so an unusual
+// number of them can exceed the screen. Other rows follow if there is room, and all of them are in a verbose summary.
+func (p Printer) oneScreen(s Summary) {
+	p.Width = min(cmp.Or(p.Width, screenWidth), screenWidth)
+	answers, extras := s.answers()
+	room := screenLines - p.height(answers)
+	for _, row := range extras {
+		if lines := p.height([]Row{row}); lines <= room {
+			answers = append(answers, row)
+			room -= lines
+		}
+	}
+
+	p.rows(answers)
+	fmt.Fprintln(p)
+}
+
+// rows prints labelled rows. A label that repeats the previous one is left out.
+func (p Printer) rows(rows []Row) {
+	for i, row := range rows {
+		label := EscapeLine(row.Name)
+		if i > 0 && rows[i-1].Name == row.Name {
+			label = ""
+		}
+		p.Item(fmt.Sprintf("%-*s ", labelWidth-1, label), row.Text)
+	}
+}
+
+// height returns the number of lines that rows take.
+func (p Printer) height(rows []Row) int {
+	var text strings.Builder
+	Printer{&text, p.Width}.rows(rows)
+	return strings.Count(text.String(), "\n")
+}
+
+// answers returns the rows that the summary of a valid run must have, and the others, the most useful first.
+func (s Summary) answers() (answers, extras []Row) {
+	var omitted, cluster []Row
+	for _, line := range s.run().Overview() {
+		row := Row{line.Label, line.Text}
+		switch line.Label {
+		case "cluster":
+			cluster = append(cluster, row)
+		case notTested:
+			omitted = append(omitted, row)
+		default:
+			answers = append(answers, row)
+		}
+	}
+
+	if s.measuresFailover() {
+		answers = append(answers, s.failover()...)
+	}
+	answers = slices.Concat(answers, s.requested(), s.promise(), s.excused(), s.knownBugs(), omitted, s.untested())
+	return answers, slices.Concat(s.checked(), cluster, s.calls(), s.coverage(), s.adapted())
+}
+
+// notTested labels what a verdict does not cover.
+const notTested = "not tested"
+
+// requested returns the results of the checkers that run only because the user asked a question of them.
+func (s Summary) requested() (rows []Row) {
+	for _, r := range s.Results {
+		if slices.Contains([]string{"threshold", "upgrade", "restore"}, r.Checker) && !r.Unchecked {
+			rows = append(rows, Row{r.Checker, r.Status() + "  " + r.Why})
+		}
+	}
+	return rows
+}
+
+// excused gives the share of each checker's items that were exempt from some rule. Small shares are only counted.
+func (s Summary) excused() []Row {
+	var shares []string
+	small := 0
+	for _, r := range s.Results {
+		if r.Tally == nil || len(r.Tally.Excused) == 0 {
+			continue
+		}
+		excused := 0
+		for _, n := range r.Tally.Excused {
+			excused += n
+		}
+		if percent := 100 * excused / max(1, excused+r.Tally.Checked); percent > 1 {
+			shares = append(shares, fmt.Sprintf("%d %% in %s", percent, r.Name()))
+		} else {
+			small++
+		}
+	}
+
+	if small > 0 {
+		shares = append(shares, "under 2 % in "+prose.Count(small, "checker"))
+	}
+	if shares == nil {
+		return nil
+	}
+	return []Row{{"excused", "of each checker's items: " + strings.Join(shares, ", ")}}
+}
+
+// knownBugs names the known bugs that the run tolerated or avoided, and describes those that a violation may be, or
+// that seem to be fixed.
+func (s Summary) knownBugs() (rows []Row) {
+	const label = "known bugs"
+	if tolerated := s.tolerated(); tolerated != nil {
+		rows = append(rows, Row{label, "tolerated " + strings.Join(tolerated, ", ")})
+	}
+
+	t, _ := s.History.Test()
+	var avoided []string
+	for _, b := range t.KnownBugs {
+		name := b.Name()
+		if b.AssumedIn != "" {
+			name += " (assumed in " + b.AssumedIn + ")"
+		}
+		if b.Avoided != "" && !slices.Contains(avoided, name) {
+			avoided = append(avoided, name)
+		}
+	}
+	if avoided != nil {
+		rows = append(rows, Row{label, "avoided " + strings.Join(avoided, ", ")})
+	}
+
+	ofAvoided := checkers.KnownBugs(s.History, nil)
+	for _, bug := range s.run().KnownBugs() {
+		if isTolerated := bug.Text != ""; !isTolerated && !slices.Contains(ofAvoided, bug.Label) {
+			rows = append(rows, Row{label, bug.Label})
+		}
+	}
+	return rows
+}
+
+// tolerated names the tolerated bugs, each with its number of findings. An accepted finding without an ID goes by its
+// signature.
+func (s Summary) tolerated() (names []string) {
+	counts := map[string]int{}
+	for _, r := range s.Results {
+		for _, f := range r.Tolerated {
+			name := f.Signature
+			if f.Known != nil {
+				name = cmp.Or(f.Known.Name(), name)
+			}
+			if f.Unproved {
+				name += " without proof"
+			}
+			counts[name] += 1 + f.Repeats
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		names = append(names, name+times(counts[name]))
+	}
+	return names
+}
+
+// times returns a suffix for something that happened more than once.
+func times(n int) string {
+	if n < 2 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d times)", n)
+}
+
+// untested lists the operations that never succeeded, the checks that did not apply, and what the target or the length
+// of the run ruled out.
+func (s Summary) untested() (rows []Row) {
+	if _, operations := totals(s.counts()); operations != nil {
+		rows = append(rows, Row{notTested, "these operations never succeeded: " + strings.Join(operations, ", ")})
+	}
+	for _, r := range s.Results {
+		if r.Unchecked {
+			rows = append(rows, Row{notTested, r.Name() + ": " + r.Why})
+		}
+	}
+	return slices.Concat(rows, s.unchecked())
+}
+
+// counts returns the numbers of calls by operation; nil if no checker has counted them.
+func (s Summary) counts() map[string]liveness.Counts {
+	if counts := attached[map[string]liveness.Counts](liveness.KindCounts, s.Results...); len(counts) > 0 {
+		return counts[0]
+	}
+	return nil
+}
+
+// fewOperations is the number of operations up to which the summary names them.
+const fewOperations = 5
+
+func (s Summary) calls() []Row {
+	counts := s.counts()
+	if counts == nil {
+		return nil
+	}
+	text, _ := totals(counts)
+	if len(counts) <= fewOperations {
+		text += " (" + strings.Join(slices.Sorted(maps.Keys(counts)), ", ") + ")"
+	}
+	return []Row{{"calls", text}}
+}
+
+// totals adds up the calls of all operations, and lists the operations that never succeeded. A compare-and-set that
+// found another value got a correct answer, so it counts as completed.
+func totals(counts map[string]liveness.Counts) (text string, untested []string) {
+	var completed, failed, indeterminate int
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		c := counts[name]
+		completed += c.OK + c.Mismatch
+		failed += c.Fail - c.Mismatch
+		indeterminate += c.Info
+		if c.OK == 0 {
+			untested = append(untested, name)
+		}
+	}
+	return fmt.Sprintf("%d completed, %d without effect, %d indeterminate", completed, failed, indeterminate), untested
+}
+
+// checked says how many checkers passed, and where their results are.
+func (s Summary) checked() []Row {
+	passed := map[string]bool{}
+	for _, r := range s.Results {
+		if r.Verdict == checking.Valid && !r.Unchecked {
+			passed[r.Checker] = true
+		}
+	}
+	return []Row{{"checkers", fmt.Sprintf("%d passed; --verbose and the report have their results", len(passed))}}
+}
