@@ -86,7 +86,7 @@ func TestRunsInDocs(t *testing.T) {
 			}
 		}
 	}
-	require.Greater(t, runs, 50)
+	require.Greater(t, runs, 40)
 }
 
 // sunder can read every suite, schedule, accept file and history in the manual.

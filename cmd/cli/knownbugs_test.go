@@ -54,10 +54,16 @@ func TestAcceptedFindings(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var output strings.Builder
-			args := []string{"check", recorded, "--accept", write("accept.yaml", tt.file)}
+			args := []string{"check", recorded, "--verbose", "--accept", write("accept.yaml", tt.file)}
 			require.Equal(t, tt.exit, Execute(t.Context(), Default(), args, &output, &output), output.String())
 			require.Contains(t, output.String(), tt.says)
 		})
+	}
+
+	// The short summary names an accepted finding by its ID, or else by its signature.
+	for id, want := range map[string]string{"": "log/panic/panic-shutdown-timed-out", "    id: OPS-1\n": "OPS-1"} {
+		summary := requireExit(t, child.Valid, "check", recorded, "--accept", write("accept.yaml", entry+reason+id))
+		require.Contains(t, summary, "known bugs   tolerated "+want+"\n")
 	}
 
 	named := write("accept.yaml", entry+reason+"    id: OPS-1\n")

@@ -33,7 +33,7 @@ func TestAPausedHolder(t *testing.T) {
 		// A pause can miss a holder that is releasing the lock, so repeat until the first violation.
 		pauses := slices.Repeat([]string{"pause holder"}, 20)
 		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock+"--locks 1 --fencing=false --fail-fast --expect invalid:mutex", pauses...)...)
-		require.Contains(t, stdout, "mutex     invalid  ")
+		require.Regexp(t, `(?m)^mutex +invalid `, stdout)
 		require.Contains(t, stdout, "as expected: invalid:mutex\n")
 		page, err := os.ReadFile(lastPage(stdout))
 		require.NoError(t, err)
@@ -42,7 +42,7 @@ func TestAPausedHolder(t *testing.T) {
 	t.Run("with fencing", func(t *testing.T) {
 		t.Parallel()
 		stdout, _ := live(t, child.Valid, pausedHolders.run(t, lock, "pause holder", "pause holder")...)
-		require.Contains(t, stdout, "none with an outdated token")
+		require.Contains(t, unwrapped(stdout), "none with an outdated token")
 	})
 	t.Run("an expected violation is missing", func(t *testing.T) {
 		t.Parallel()

@@ -130,8 +130,8 @@ func TestOneNode(t *testing.T) {
 	t.Parallel()
 	// Nothing succeeds during its faults, so the time between them must outlast a restart.
 	alone := timetable{hold: 300 * time.Millisecond, rest: 2500 * time.Millisecond, tail: 2 * time.Second}
-	stdout, _ := live(t, child.Valid, alone.run(t, "--nodes 1", "kill n1", "pause n1")...)
-	require.NotContains(t, stdout, "state")
+	stdout, _ := live(t, child.Valid, alone.run(t, "--nodes 1 --verbose", "kill n1", "pause n1")...)
+	require.NotRegexp(t, `(?m)^state `, stdout)
 }
 
 // A mix of only compare-and-sets still initializes its keys, so that some succeed.

@@ -76,7 +76,7 @@ func TestClocksFailpointsAndARestoreOverSSH(t *testing.T) {
 	stdout, _ := live(t, child.Valid, faults.run(t, "--target etcd --restore --hosts "+hosts,
 		"clock:fast n1", "failpoint:crash:raftBeforeSave n2")...)
 	require.Regexp(t, `restore +valid`, stdout)
-	require.NotContains(t, stdout, "cannot read disks")
+	require.NotContains(t, unwrapped(stdout), "cannot read disks")
 	left, err := filepath.Glob(filepath.Dir(hosts) + "/home/.cache/sunder/remote/data-*")
 	require.NoError(t, err)
 	require.Empty(t, left)

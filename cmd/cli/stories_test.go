@@ -59,6 +59,6 @@ func TestHazardsOfARun(t *testing.T) {
 }
 
 func TestFailoverOfATargetWithoutAStatus(t *testing.T) {
-	out := requireExit(t, child.Valid, "check", storedPath("run/described-valid"))
+	out := requireExit(t, child.Valid, "check", storedPath("run/described-valid"), "--verbose")
 	require.Contains(t, out, "not measured: sunder cannot see this target's elections")
 }

@@ -83,10 +83,16 @@ func (s Summary) answers() (answers, extras []Row) {
 // notTested labels what a verdict does not cover.
 const notTested = "not tested"
 
-// requested returns the results of the checkers that run only because the user asked a question of them.
+// requested returns the results that are the purpose of a run, and that no other row gives: those of the checkers that
+// run only on request and, if nothing was checked for linearizability, those of the workload's own checkers.
 func (s Summary) requested() (rows []Row) {
+	checksLinearizability := slices.ContainsFunc(s.Results, func(r checking.Result) bool {
+		return r.Subject == checking.Linearizability && !r.Unchecked
+	})
 	for _, r := range s.Results {
-		if slices.Contains([]string{"threshold", "upgrade", "restore"}, r.Checker) && !r.Unchecked {
+		onRequest := slices.Contains([]string{"threshold", "upgrade", "restore"}, r.Checker)
+		ofWorkload := !r.Internal && !slices.Contains(checkers.Always(), r.Checker)
+		if !r.Unchecked && (onRequest || ofWorkload && !checksLinearizability) {
 			rows = append(rows, Row{r.Checker, r.Status() + "  " + r.Why})
 		}
 	}

@@ -245,6 +245,10 @@ func (s Summary) missed(names []string) string {
 func (p Printer) timelines(s Summary) {
 	all := attached[checking.Timeline](checking.KindTimeline, s.Results...)
 	explained := slices.IndexFunc(all, func(t checking.Timeline) bool { return s.Story.Explains(s.History, t) })
+	if result, finding := s.Story.Source(s.Results); explained < 0 && result >= 0 { // its proof may blame another call
+		key := s.Results[result].Findings[finding].Key
+		explained = slices.IndexFunc(all, func(t checking.Timeline) bool { return key != "" && t.Key == key })
+	}
 	if explained > 0 {
 		all[0], all[explained] = all[explained], all[0]
 	}
