@@ -29,8 +29,8 @@ const memberHangs = "member-hangs"
 // silentMembers returns the members that neither answer nor refuse calls after the last heal. The final reads do not
 // show that where only the leader serves, and a status may come from a thread that does not hang.
 //
-// A silence is a violation only if nothing else explains it: the member was called for the whole recovery timeout after
-// the last heal, and the rest of the cluster served meanwhile. Any other silence gets a doubt, which makes it unknown.
+// A silence is a violation only if the member was called for the whole recovery timeout after the last heal, and no
+// excuse or failed recovery of the whole cluster explains it. Otherwise it gets a doubt, which makes it unknown.
 func (j *stallJudge) silentMembers(recovered checking.Result) (stalls []stall) {
 	h := j.h
 	members := j.notes.MembersAt(h.End())

@@ -143,6 +143,9 @@ func commandsPage(_ *testing.T, m *markdown, a app) {
 				"randomizes `--nodes`, `--clients`, `--op-timeout` and, for some targets, `--workload` and `--target-flag`.\n" +
 				"It also uses `--load tides`, `--roam` and `--canaries`.")
 			m.flags(run, func(f *pflag.Flag) bool { return owners[f.Name] == nil })
+		case "search":
+			m.text("It also takes the flags of `sunder run` that describe the cluster, the load and the faults.")
+			m.flags(cmd.Flags(), func(*pflag.Flag) bool { return true })
 		case "up", "failover":
 			m.text("It also takes the other flags of `sunder run`.")
 			m.flags(cmd.Flags(), func(f *pflag.Flag) bool {

@@ -45,6 +45,16 @@ func TestAValidSummaryFitsOneScreen(t *testing.T) {
 	}
 }
 
+func TestASummarySaysWhatWasNotTested(t *testing.T) {
+	run := func(name string) string {
+		return filepath.Join(root, "cmd/internal/compat/testdata/releases/da992cf9/run", name)
+	}
+	require.Contains(t, requireExit(t, child.Valid, "check", run("etcd-wire")),
+		"not tested   syncs of Raft's log, because the run has no simulated disks")
+	require.Contains(t, requireExit(t, child.Invalid, "check", run("consul-tree"), "--known-bugs", "fail"),
+		"not tested   Raft's rules on the wire, because the members' messages are encrypted")
+}
+
 func TestSummaryOfAViolation(t *testing.T) {
 	dir := recorded(t, "raft-ack-before-fsync")
 	summary := requireExit(t, child.Invalid, "check", dir)
@@ -56,7 +66,7 @@ func TestSummaryOfAViolation(t *testing.T) {
 	// The checker's first finding is a stale read of another key. Its line, the picture and the story show the worst.
 	require.Regexp(t, `(?s)linear +invalid +key r7\.0: n1 acknowledged 20001 .*key r7\.0: 2 of its 28 operations.*`+
 		`Lost write: n1 acknowledged 20001 `, summary)
-	require.NotContains(t, summary, "r3.0")
+	require.Regexp(t, `also: key r3\.0 .* 5 more of 9 keys are not linearizable either`, summary)
 
 	picture := regexp.MustCompile(`(?m)^    ! `)
 	require.Len(t, picture.FindAllString(summary, -1), 1)
@@ -69,7 +79,7 @@ func TestASummaryDrawsOnlyTheProofOfItsStory(t *testing.T) {
 	summary := requireExit(t, child.Invalid, "check", recorded(t, "redis-lease"))
 	require.Contains(t, summary, "Two leaders at once: ")
 	require.NotContains(t, summary, "how its lease was broken")
-	require.Contains(t, summary, "--verbose and the report show 1 other proof.")
+	require.Contains(t, summary, "--verbose and the report draw 1 further violation.")
 }
 
 func TestIntroduction(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 )
 
@@ -131,17 +132,17 @@ func (s Summary) excused() []Row {
 // that seem to be fixed.
 func (s Summary) knownBugs() (rows []Row) {
 	const label = "known bugs"
-	if tolerated := s.tolerated(); tolerated != nil {
-		rows = append(rows, Row{label, "tolerated " + strings.Join(tolerated, ", ")})
+	if upstream := s.tolerated(false); upstream != nil {
+		rows = append(rows, Row{label, "tolerated " + strings.Join(upstream, ", ")})
+	}
+	if accepted := s.tolerated(true); accepted != nil {
+		rows = append(rows, Row{label, "tolerated by your accept file: " + strings.Join(accepted, ", ")})
 	}
 
 	t, _ := s.History.Test()
 	var avoided []string
 	for _, b := range t.KnownBugs {
-		name := b.Name()
-		if b.AssumedIn != "" {
-			name += " (assumed in " + b.AssumedIn + ")"
-		}
+		name := b.Name() + assumption(b)
 		if b.Avoided != "" && !slices.Contains(avoided, name) {
 			avoided = append(avoided, name)
 		}
@@ -159,16 +160,25 @@ func (s Summary) knownBugs() (rows []Row) {
 	return rows
 }
 
-// tolerated names the tolerated bugs, each with its number of findings. An accepted finding without an ID goes by its
-// signature.
-func (s Summary) tolerated() (names []string) {
+// assumption returns a suffix for a bug that has not been seen in the run's release.
+func assumption(b history.KnownBug) string {
+	if b.AssumedIn == "" {
+		return ""
+	}
+	return " (last seen in " + b.LastSeen + ")"
+}
+
+// tolerated names the tolerated bugs that the user has accepted, or the others, each with its number of findings. An
+// accepted finding without an ID goes by its signature.
+func (s Summary) tolerated(accepted bool) (names []string) {
 	counts := map[string]int{}
 	for _, r := range s.Results {
 		for _, f := range r.Tolerated {
-			name := f.Signature
-			if f.Known != nil {
-				name = cmp.Or(f.Known.Name(), name)
+			bug := cmp.Or(f.Known, &history.KnownBug{})
+			if isAccepted := bug.Ref == ""; isAccepted != accepted {
+				continue
 			}
+			name := cmp.Or(bug.Name(), f.Signature) + assumption(*bug)
 			if f.Unproved {
 				name += " without proof"
 			}
@@ -199,9 +209,39 @@ func (s Summary) untested() (rows []Row) {
 	for _, r := range s.Results {
 		if r.Unchecked {
 			rows = append(rows, Row{notTested, r.Name() + ": " + r.Why})
+		} else if r.Verdict == checking.Valid {
+			rows = append(rows, s.blindSpots(r)...)
 		}
 	}
 	return slices.Concat(rows, s.unchecked())
+}
+
+// blindSpots lists what a checker that passed could not see.
+func (s Summary) blindSpots(r checking.Result) (rows []Row) {
+	if r.Partial != "" {
+		rows = append(rows, Row{notTested, r.Name() + " saw only a part of the run"})
+	}
+
+	var hidden []string
+	taps := s.History.Notes().Taps
+	for _, need := range r.Needs {
+		applied := func(excuse string) bool { return r.Tally != nil && r.Tally.Excused[excuse] > 0 }
+		if slices.ContainsFunc(need.HiddenBy, applied) {
+			hidden = append(hidden, need.Signature)
+		}
+		if need.Instrument != checking.SyncTap || len(taps) == 0 {
+			continue
+		}
+		if tap := taps[len(taps)-1].What; tap.NoSync {
+			rows = append(rows, Row{notTested, "syncs of Raft's log, which the settings may turn off or move"})
+		} else if !tap.Syncs {
+			rows = append(rows, Row{notTested, "syncs of Raft's log, because the run has no simulated disks"})
+		}
+	}
+	if hidden != nil {
+		rows = append(rows, Row{notTested, "an excuse may have hidden " + strings.Join(hidden, ", ")})
+	}
+	return rows
 }
 
 // counts returns the numbers of calls by operation; nil if no checker has counted them.

@@ -46,7 +46,10 @@ func (p Printer) Summary(s Summary) {
 	}
 	if listsAll {
 		rows = slices.Concat(rows, s.unchecked(), s.promise(), s.adapted(), s.failover(), s.coverage())
-	} else if s.measuresFailover() {
+	} else {
+		rows = slices.Concat(rows, s.promise(), s.untested())
+	}
+	if !listsAll && s.measuresFailover() {
 		rows = append(rows, s.failover()...)
 	}
 	if len(rows) > 0 {
@@ -103,10 +106,7 @@ func (p Printer) results(s Summary, all bool) {
 
 		lines := []string{s.reason(r)}
 		if i == explained && finding > 0 { // the reason describes the first finding, and the story the worst
-			lines = slices.Insert(lines, 0, s.describe(r.Findings[finding]))
-			if !s.Verbose {
-				lines = lines[:1]
-			}
+			lines = []string{describe(r.Findings[finding]), "also: " + lines[0]}
 		}
 		if t := r.Tally; t != nil && (s.Verbose || len(t.Excused) > 0 || t.Undecided > 0) {
 			lines = append(lines, t.String())
@@ -119,16 +119,12 @@ func (p Printer) results(s Summary, all bool) {
 	}
 }
 
-// describe returns the text of a finding, with what the target's documentation says about such violations.
-func (s Summary) describe(f checking.Finding) string {
-	text := f.Anomaly.Why
-	if f.Key != "" {
-		text = fmt.Sprintf("key %.80s: %s", f.Key, text)
+// describe returns the text of a finding.
+func describe(f checking.Finding) string {
+	if f.Key == "" {
+		return f.Anomaly.Why
 	}
-	if t, _ := s.History.Test(); t.Caveat != "" {
-		text += "; " + t.Caveat
-	}
-	return text
+	return fmt.Sprintf("key %.80s: %s", f.Key, f.Anomaly.Why)
 }
 
 // story prints the explanation of the worst violation.
@@ -265,7 +261,7 @@ func (p Printer) timelines(s Summary) {
 		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(Escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
 	}
 	if more := len(all) - len(shown); more > 0 {
-		p.Item("    ", fmt.Sprintf("--verbose and the report show %s.", prose.Count(more, "other proof")))
+		p.Item("    ", fmt.Sprintf("--verbose and the report draw %s.", prose.Count(more, "further violation")))
 	}
 }
 
