@@ -23,6 +23,7 @@ func TestScore(t *testing.T) {
 	}
 	code, stdout, stderr := typed(t, args...)
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
+	require.Contains(t, stderr, "the score will not record sunder's commit", "a test binary does not know its own")
 	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
 	require.Regexp(t, `forget-vote +found in  0 of 1 `, stdout)
 	require.Contains(t, stdout, "without a bug: 1 runs, 0 false alarms")

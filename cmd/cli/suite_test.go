@@ -67,7 +67,7 @@ runs:
 	require.Contains(t, stdout, "mine: 1 passed, 1 failed, 0 unknown, 1 errors, 0 not run")
 	require.Contains(t, stdout, "a violation was expected, and none was found")
 	require.Equal(t, filepath.Join(out, "index.html"), lastLine(stdout))
-	require.Contains(t, stderr, "bug=cas-unchecked seed 1 (invalid, as expected)")
+	require.Contains(t, stderr, "bug=cas-unchecked keys=1 seed 1 (invalid, as expected)")
 	require.Contains(t, stderr, "::error title=raft/auto/register/none seed 1::failed: a violation was expected")
 	for _, path := range []string{summary, filepath.Join(out, "summary.md")} {
 		text, err := os.ReadFile(path)

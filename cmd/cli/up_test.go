@@ -46,7 +46,7 @@ func TestInteractiveFaults(t *testing.T) {
 
 	said, _ = live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--schedule", filepath.Join(out, "latest"), "--nodes", "3",
 		"--rate", "300", "--time-limit", "7s")
-	require.Contains(t, said, "2 faults, all confirmed")
+	require.Contains(t, said, "faults       2 confirmed: ")
 }
 
 // A violation found during an interactive session determines the verdict.

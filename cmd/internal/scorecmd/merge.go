@@ -36,8 +36,8 @@ func (f *Flags) begin(
 	}
 	if isEmpty := len(s.Runs)+len(s.Missing) == 0; isEmpty || !s.Described() {
 		f.describe(s.Score, parts, cmd.Flags().Changed("target"))
-		if s.Build["revision"] == "" && !f.list {
-			fmt.Fprintln(cmd.ErrOrStderr(), "warning: the score will not record sunder's commit; for a figure that "+
+		if makesRuns := !f.list && f.attempts == "" && len(parts) == 0; makesRuns && s.Build["revision"] == "" {
+			fmt.Fprintln(cmd.ErrOrStderr(), "note: the score will not record sunder's commit; for a figure that "+
 				"others can verify, use a binary from 'go build -buildvcs=true'")
 		}
 	}
