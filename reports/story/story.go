@@ -76,8 +76,8 @@ func (s *Story) Explains(h *history.History, t checking.Timeline) bool {
 	})
 }
 
-// Source returns the index of the result whose finding the story explains, and the index of that finding in it. Both are
-// -1 if there is none, as for a nil story.
+// Source returns the index of the result whose finding the story explains, and the index of that finding in it. Both
+// are -1 if there is none, as for a nil story.
 func (s *Story) Source(results []checking.Result) (result, finding int) {
 	result, finding = -1, -1
 	// A story explains the earliest finding of its anomaly. Its checker has one result for each workload.

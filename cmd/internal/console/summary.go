@@ -30,8 +30,8 @@ func (s Summary) run() reports.Run { return reports.Run{History: s.History, Resu
 
 // Summary prints what a check has found. Print the verdict next, so that known bugs and its reason stand beside it.
 //
-// A valid run gets one screen of answers. Any other gets the checkers that did not pass, the explanation of a violation,
-// and the findings. A verbose summary lists all checkers, and so does that of a history that sunder did not record.
+// A valid run gets one screen of answers. Any other gets the checkers that did not pass, the story of a violation, and
+// the findings. A verbose summary lists all checkers, and so does that of a history that sunder did not record.
 func (p Printer) Summary(s Summary) {
 	overview := s.run().Overview()
 	listsAll := s.Verbose || overview == nil
