@@ -10,6 +10,7 @@ runs:
   - reproducer: docs/examples/reproducers/etcd-lost-rename-diverges.yaml
   - reproducer: docs/examples/reproducers/etcd-older-snapshot.yaml
   - reproducer: docs/examples/reproducers/etcd-paused-leader.yaml
+  - reproducer: docs/examples/reproducers/etcd-unanswered-snapshot.yaml
   - reproducer: docs/examples/reproducers/etcd-unapplied-grant.yaml
   - reproducer: docs/examples/reproducers/consul-first-barrier.yaml
   - reproducer: docs/examples/reproducers/consul-late-confirmation.yaml
@@ -20,3 +21,4 @@ runs:
   - reproducer: docs/examples/reproducers/consul-regained-leadership.yaml
   - reproducer: docs/examples/reproducers/consul-retried-expiry.yaml
   - reproducer: docs/examples/reproducers/consul-sealed-segment.yaml
+  - reproducer: docs/examples/reproducers/consul-snapshot-loop.yaml

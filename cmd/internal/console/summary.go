@@ -197,10 +197,10 @@ func (s Summary) unchecked() (rows []Row) {
 	return rows
 }
 
-// promise names the consistency model that the target promises, if it says so.
+// promise names the consistency model that the target promises, unless that is the usual one.
 func (s Summary) promise() []Row {
 	t, _ := s.History.Test()
-	if t.Promise == "" {
+	if t.Promise == "" || t.Promise == target.Linearizable {
 		return nil
 	}
 	return []Row{{"promise", t.Promise}}
