@@ -39,9 +39,10 @@ const (
 const Turns = 7
 
 // rotation has the focus of a run, by the remainder of its seed. That lets a search give each focus its share of a few
-// runs, and whatever repeats a seed repeats its focus.
+// runs, and whatever repeats a seed repeats its focus. Overlaps need only one turn, because stalls hold goroutines in
+// all turns. A rare scenario takes about six seconds, so it takes three turns to play each once.
 var rotation = [Turns]focus{
-	onOverlaps, onMishaps, onRareScenarios, onEverything, onOverlaps, onMishaps, onRareScenarios,
+	onOverlaps, onMishaps, onRareScenarios, onEverything, onRareScenarios, onMishaps, onRareScenarios,
 }
 
 // openingShare is the share of a run that its opening takes.
@@ -70,6 +71,12 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 // checkers have yet to see.
 func (s *search) allowsStalls(v fault.View) bool {
 	return s.measured(v) && !s.leftAlone
+}
+
+// isScripted reports whether the run plays only scenarios. A fault of another's choosing would spoil their few plays.
+func (s *search) isScripted() bool {
+	w, ok := s.chosen.inner.(*watch)
+	return ok && w.onlyRare
 }
 
 // measured reports whether the unit of time is known, or its measurement has been given up.
@@ -119,14 +126,21 @@ func only(c Catalogue, r *rand.Rand, v fault.View, scenarios []candidate) *watch
 	return &watch{swarm: newSwarm(c), search: true, onlyRare: true, candidates: scenarios}
 }
 
-// putHalfFirst moves every second of some shuffled scenarios to the front. A run has time for about half of the rare
-// ones, so the two turns for them begin with different halves. Left to chance, a short search would miss a quarter.
-func putHalfFirst(v fault.View, scenarios []candidate) {
+// putShareFirst moves the share of a run's turn to the front of some shuffled scenarios. The turns for rare ones have
+// different shares, so a round of turns plays them all. Left to chance, a short search would miss a third.
+func putShareFirst(v fault.View, scenarios []candidate) {
 	const headStart = 1000
-	isFirstTurn := int(v.Seed%Turns) == slices.Index(rotation[:], onRareScenarios)
+	share, shares := 0, 0
+	for turn, f := range rotation {
+		if uint64(turn) == v.Seed%Turns {
+			share = shares
+		}
+		if f == onRareScenarios {
+			shares++
+		}
+	}
 	for i, c := range scenarios {
-		inFirstHalf := i%2 == 0
-		if inFirstHalf == isFirstTurn || c.scarce {
+		if i%shares == share || c.scarce {
 			scenarios[i].spent /= headStart
 		}
 	}

@@ -39,9 +39,9 @@ func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
 		view fault.View
 		want map[focus]int
 	}{
-		"probed":           {probed, map[focus]int{onOverlaps: 2, onMishaps: 2, onRareScenarios: 2, onEverything: 1}},
-		"not probed":       {searchView(3), map[focus]int{onOverlaps: 4, onRareScenarios: 2, onEverything: 1}},
-		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 2, onMishaps: 2, onRareScenarios: 2, onEverything: 1}},
+		"probed":           {probed, map[focus]int{onOverlaps: 1, onMishaps: 2, onRareScenarios: 3, onEverything: 1}},
+		"not probed":       {searchView(3), map[focus]int{onOverlaps: 3, onRareScenarios: 3, onEverything: 1}},
+		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 1, onMishaps: 2, onRareScenarios: 3, onEverything: 1}},
 		"one member":       {searchView(1), map[focus]int{onOverlaps: 6, onEverything: 1}},
 		"no capabilities":  {fault.View{Nodes: probed.Nodes}, map[focus]int{onEverything: 7}},
 	} {
@@ -75,7 +75,7 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 				s := &search{Catalogue: builtIn()}
 				s.open(r, v)
 				w := s.chosen.inner.(*watch)
-				for range len(rare)/2 + 2 {
+				for range len(rare)/3 + 2 {
 					w.nextScenario(r, v).spent += time.Hour
 				}
 				for i, c := range w.candidates {
@@ -84,7 +84,7 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 			}
 			for i, c := range rare {
 				require.Positive(t, plays[i], "scenario %d on %d nodes", i, nodes)
-				require.True(t, !c.scarce || plays[i] == 2, "the other turn may have a smaller cluster")
+				require.True(t, !c.scarce || plays[i] == 3, "the other turns may have a smaller cluster")
 			}
 		}
 	}

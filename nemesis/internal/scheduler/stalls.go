@@ -36,8 +36,8 @@ const (
 	// stalledShare is the share of a run after which only the rarest blocks get stalls, and twice that ends them for a
 	// while. Checkers excuse more during a fault, so a run that always had one would miss other bugs.
 	stalledShare = 0.25
-	// besideOneIn is how many stalls there are for each with another fault.
-	besideOneIn = 5
+	// besideOneIn is how many stalls there are for each with another fault, in the runs that allow one.
+	besideOneIn = 2
 	// longestStall ends a stall even if the fault beside it is not over, which may be waiting for the goroutine.
 	longestStall = 3 * time.Second
 	// rearmInterval keeps a member that cannot be stalled from being asked all the time.
@@ -110,21 +110,25 @@ func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []i
 	return due, next
 }
 
-// planBeside sometimes plans to crash the member of a stall, or to depose the leader, before the goroutine resumes.
+// planBeside sometimes plans to change the world of a stalled goroutine before it resumes: its member crashes or
+// installs a snapshot, or the leader is deposed.
 func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
 	// An overlap must not be kept waiting: its goroutine would resume before a crash that is meant to come first.
 	busy := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing || f.Fault.Family == "freeze" })
-	if s.beside != nil || s.probe != nil || s.inner.keepsLeader || busy || r.IntN(besideOneIn) > 0 {
+	if s.beside != nil || s.probe != nil || s.inner.isScripted() || busy || r.IntN(besideOneIn) > 0 {
 		return
 	}
 	p := &play{
-		Catalogue: s.inner.Catalogue, roles: roles{subject: stall.Fault.Nodes},
+		Catalogue: s.inner.withExplicit(), roles: roles{subject: stall.Fault.Nodes},
 		faults: map[faultKey][]int{}, background: map[faultKey]bool{},
 	}
 	risky := len(v.Standing) > 0 && slices.Contains(v.Avoid, target.RepeatedTransfers)
+	follows := !slices.Contains(v.Leaders, stall.Fault.Nodes[0])
 	switch canDepose := len(v.Leaders) > 0 && len(v.Nodes) >= minNodes; {
-	case !canDepose || r.IntN(3) == 0:
+	case !canDepose || r.IntN(4) == 0:
 		p.steps = []step{sleep(r, 0.05, 0.4), begin(crash, subject), awaitEffect}
+	case follows && trimsLog(v) && r.IntN(3) == 0:
+		p.steps = slices.Concat([]step{recast}, trim(subject)(r), catchUp(subject)(r))
 	case p.supports(v, "move-leader") && !risky && r.IntN(3) > 0:
 		// If the member leads again, its goroutine resumes in the same role, but in another term.
 		p.steps = append([]step{recast, transfer(peer), awaitHandOver}, maybe(r, recast, transfer(subject), awaitHandOver)...)
@@ -143,7 +147,7 @@ func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
 // besideAim stands for the target selector of a fault beside a stall. In a reproducer, that fault waits for the stall.
 const besideAim = "beside-stall"
 
-// A besideStall crashes a member or deposes the leader while a stall lasts.
+// A besideStall is the play of other faults while a stall lasts.
 type besideStall struct {
 	*play
 	stall int

@@ -80,7 +80,7 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 
 func TestStallsGoAlongWithASearch(t *testing.T) {
 	v := searchView(3)
-	v.Seed = seedFor(onRareScenarios)
+	v.Seed = seedFor(onEverything)
 	run := runWithStalls(t, v, 200*time.Millisecond)
 	require.Greater(t, run.stalls, 20)
 	require.Greater(t, run.probes, 3)
@@ -93,6 +93,24 @@ func TestStallsGoAlongWithASearch(t *testing.T) {
 
 	v.Avoid = []string{target.StalledGoroutines, target.RepeatedTransfers}
 	require.Positive(t, runWithStalls(t, v, 200*time.Millisecond).stalls)
+}
+
+func TestStallsAddNoFaultToRareScenarios(t *testing.T) {
+	v := searchView(3)
+	v.Seed = seedFor(onRareScenarios)
+	run := runWithStalls(t, v, 200*time.Millisecond)
+	require.Greater(t, run.stalls, 20)
+	require.Empty(t, run.beside)
+}
+
+func TestAStalledFollowerFallsBehindIfItsLogIsTrimmed(t *testing.T) {
+	for logKept, want := range map[uint64]bool{0: false, 100: true} {
+		v := searchView(3)
+		v.LogKept = logKept
+		v.Seed = seedFor(onEverything)
+		run := runWithStalls(t, v, 200*time.Millisecond)
+		require.Equal(t, want, run.beside["large-entry"], "%v", run.beside)
+	}
 }
 
 func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {

@@ -131,7 +131,7 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 		}
 		shuffle(r, v, w.candidates)
 		if w.onlyRare {
-			putHalfFirst(v, w.candidates)
+			putShareFirst(v, w.candidates)
 		}
 	}
 	var next *candidate
