@@ -123,16 +123,13 @@ func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) 
 		return b, err
 	}
 
-	// A named block may be in the start of a process. Random ones are meant for the process that runs now.
+	// A named block may be in the start of a process, so its trap outlasts one that is down or dying. Random ones are
+	// meant for the process that runs now.
 	const retryInterval = 5 * time.Millisecond
-	awaitHit, err := setter.SetTrap(ctx, trap)
+	number, err := trapOnce(ctx, setter, trap)
 	for err != nil && s.Block != "" && wait.Sleep(ctx, retryInterval) {
-		awaitHit, err = setter.SetTrap(ctx, trap)
+		number, err = trapOnce(ctx, setter, trap)
 	}
-	if err != nil {
-		return b, err
-	}
-	number, err := awaitHit()
 	if err != nil {
 		return b, err
 	}
@@ -145,4 +142,13 @@ func (c *blockChooser) catch(ctx context.Context, n node.Node, s stallSettings) 
 	defer c.mu.Unlock()
 	program.noteStall(i)
 	return program.blocks[i], nil
+}
+
+// trapOnce sets a trap in the current process of a node, and returns the name of the place where it caught a goroutine.
+func trapOnce(ctx context.Context, n node.FailpointSetter, trap failpoint.Trap) (string, error) {
+	awaitHit, err := n.SetTrap(ctx, trap)
+	if err != nil {
+		return "", err
+	}
+	return awaitHit()
 }
