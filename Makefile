@@ -75,8 +75,8 @@ test-all: ## every test, or only some PARTS; continues an earlier attempt; needs
 nightly-tests: ## real servers under each kind of fault, and the demos
 	.ci/tier nightly -count=1 -p 1 -parallel 2 -timeout 90m -skip '^TestEnvironment'
 
-environments: ## short runs as other users, with other toolchains, engines and settings, and on arm64; needs root
-	$(GO) test ./cmd/cli -count=1 -tags nightly -run '^TestEnvironment' -parallel 2 -timeout 90m
+environments: ## short runs as other users, with other toolchains and engines, on arm64, Kubernetes and act; needs root
+	$(GO) test ./cmd/cli -count=1 -tags nightly -run '^TestEnvironment' -parallel 2 -timeout 150m
 
 examples: build ## the tests of the example modules
 	for example in $(EXAMPLES); do PATH="$(CURDIR)/bin:$$PATH" $(GO) -C $$example test -count=1 ./... || exit; done

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -21,7 +20,7 @@ func TestDryRuns(t *testing.T) {
 	}{
 		{"attach.yaml", child.Valid, "It would inject no faults."},
 		{"attach.yaml --nemesis kill", child.Valid, "kill, undo:"},
-		{"chaos-mesh.yaml --nemesis partition", child.Valid, "partition, check:"},
+		{"statefulset.yaml --nemesis partition,kill", child.Valid, "partition, check:"},
 		{"attach.yaml --nemesis watch", child.Usage, "only the faults that you name"},
 		{"attach.yaml --nemesis compact", child.Usage, "exclusive: true"},
 		{"attach.yaml --nemesis kill@all", child.Usage, "all"},
@@ -36,29 +35,35 @@ func TestDryRuns(t *testing.T) {
 	}
 }
 
-func TestTheChaosMeshScript(t *testing.T) {
-	const self, others = "http://127.0.0.1:2379, a\n", "http://etcd-1, b\nhttp://etcd-2, c\n"
-	kubectl := writeFile(t, "kubectl", `#!/bin/sh
-[ "$1 $2" = "--context=staging.example --namespace=etcd" ] || exit 9
-case $3 in apply) cat ;; exec) printf %s "$ANSWERS" ;; *) echo "$@" ;; esac
-`)
-	require.NoError(t, os.Chmod(kubectl, 0o700))
+// The script of the StatefulSet must not take a failure of kubectl for an answer. The stand-in fails the calls that
+// contain $FAIL, and otherwise describes a pod with a stopped etcd.
+func TestTheStatefulSetScriptWhenKubectlFails(t *testing.T) {
+	bin := t.TempDir()
+	writeProgram(t, filepath.Join(bin, "kubectl"), []byte(`#!/bin/sh
+case "$*" in
+*"$FAIL"*) exit 1 ;;
+*hostNetwork*) printf %s "$HOST_NETWORK" ;;
+*containerID*) printf 'containerd://%064d' 1 ;;
+*exec*) echo active ;;
+*get*) echo something ;;
+esac`))
 	for _, c := range []struct {
-		verb, answers string
-		code          int
-		prints        string
+		verb, fault, fail, hostNetwork string
+		want                           int
 	}{
-		{"do", "", 0, "pods: {etcd: [etcd-1, etcd-2]}"},
-		{"undo", "", 0, "delete --ignore-not-found --wait"},
-		{"check", self, 0, ""},
-		{"check", self + others, 1, ""},
-		{"check", "", 2, "the probe failed"},
-		{"check", others, 2, "the probe failed"},
+		{"do", "partition", "nothing", "", 0},
+		{"do", "partition", "nothing", "true", 2},
+		{"do", "partition", "hostNetwork", "true", 2},
+		{"do", "kill", "persistentVolumeClaim", "", 2},
+		{"check", "kill", "nothing", "", 0},
+		{"check", "kill", "ignore-not-found", "", 2},
+		{"check", "partition", "exec", "", 2},
+		{"undo", "kill", "State:", "", 2},
+		{"undo", "partition", "exec", "", 2},
 	} {
-		cmd := exec.Command("../../docs/examples/deployment/chaos-mesh.sh", "staging.example", "etcd", c.verb, "etcd-0")
-		cmd.Env = []string{"PATH=" + filepath.Dir(kubectl) + ":/usr/bin:/bin", "ANSWERS=" + c.answers}
-		output, err := cmd.CombinedOutput()
-		require.Equal(t, c.code, cmd.ProcessState.ExitCode(), "%s: %v: %s", c.verb, err, output)
-		require.Contains(t, string(output), c.prints)
+		cmd := exec.CommandContext(t.Context(), "../../docs/examples/deployment/statefulset.sh", c.verb, "etcd-0", c.fault)
+		cmd.Env = []string{"PATH=" + bin + ":/usr/bin:/bin", "FAIL=" + c.fail, "HOST_NETWORK=" + c.hostNetwork}
+		output, _ := cmd.CombinedOutput()
+		require.Equal(t, c.want, cmd.ProcessState.ExitCode(), "%+v: %s", c, output)
 	}
 }

@@ -21,30 +21,7 @@ func newIssueTracker(t *testing.T) issueTracker {
 	needTools(t, "jq")
 	r := newHostedRunner(t)
 	r.run(step{Run: "mkdir issues night"})
-	r.program("gh", `set -e
-cd issues
-if [ -e "../refuse-$2" ]; then exit 1; fi
-case $2 in
-list)
-	[ "$3 $4" = "--app github-actions" ]
-	for n in $(ls); do
-		jq -n --argjson number $n --rawfile title $n/title --rawfile state $n/state --rawfile body $n/body \
-			'{$number, $title, $state, $body, url: "https://example.invalid/issues/\($number)"}'
-	done | jq -s .
-	exit ;;
-create)
-	n=$(($(ls | wc -l) + 1))
-	mkdir $n
-	printf %s "$4" >$n/title
-	printf OPEN >$n/state
-	cp "$6" $n/body
-	echo https://example.invalid/issues/$n ;;
-edit) cp "$5" $3/body ;;
-comment) cp "$5" $3/comment ;;
-close) printf CLOSED >$3/state ;;
-reopen) printf OPEN >$3/state ;;
-esac
-echo "$2 ${n:-$3}" >>../calls`)
+	r.program("gh", string(storedBytes(t, "testdata", "act", "gh")))
 	return issueTracker{r}
 }
 

@@ -1,5 +1,6 @@
 # 'make suite-image' prepares the context of this file: a static sunder, and a home directory with the cached servers.
-# Build it on Linux, on the cluster's architecture. Targets that need Redis, Java or Python need a BASE that has them.
+# Build it on Linux, on the cluster's architecture. The CronJob needs a BASE with a shell, such as busybox.
+# Targets that need Redis, Java or Python need one that has them.
 ARG BASE=scratch
 FROM $BASE
 COPY sunder /usr/local/bin/sunder

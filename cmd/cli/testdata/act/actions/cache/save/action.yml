@@ -1,0 +1,14 @@
+name: stand-in for actions/cache/save
+description: Packs a path into $CACHES. As on GitHub, a key is never overwritten.
+inputs:
+  path: {description: one path}
+  key: {description: the name of the cache}
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      env:
+        SAVED: ${{ inputs.path }}
+        KEY: ${{ inputs.key }}
+      run: |
+        [ -e "$CACHES/$KEY" ] || tar -cPf "$CACHES/$KEY" "${SAVED/#\~/$HOME}"

@@ -1,0 +1,8 @@
+about: etcd and the built-in Raft under the default workloads and faults
+defaults: run
+fleet: netns
+flags: {time-limit: 3m}
+runs:
+  - name: default
+    target: [etcd@v3.7.5, raft]
+    seed: [1, 2, 3, 4]
