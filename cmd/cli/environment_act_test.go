@@ -18,11 +18,11 @@ import (
 // actEnv passes the path of act to the isolated test.
 const actEnv = "SUNDER_TEST_ACT"
 
-// actSuite has a bug if it gets one in place of the verb.
+// actSuite takes further flags. With its one client, a cache of reads shows with only one signature, so a ticket covers it.
 const actSuite = `findings: findings.yaml
-flags: {profile: fixed, nodes: 3, rate: 200, time-limit: 8s%s}
+flags: {profile: fixed, nodes: 3, clients: 1, keys: 1, mix: "read=1,write=1", rate: 200, time-limit: 4s%s}
 runs:
-  - {name: raft, target: raft, workload: register, nemesis: "partition:isolate@leader=1500ms/1s"}
+  - {name: raft, target: raft, workload: register, nemesis: none}
 `
 
 // The guide's workflow runs unchanged under nektos/act, with a container engine of its own. gh, setup-go, cache and
@@ -39,7 +39,7 @@ func TestEnvironmentGitHubWorkflow(t *testing.T) {
 		return
 	}
 	r := newActRepository(t)
-	buggy := fmt.Sprintf(actSuite, ", bug: ack-before-commit, fail-fast: true")
+	buggy := fmt.Sprintf(actSuite, ", bug: read-cache")
 
 	r.write("nightly.yaml", buggy)
 	r.night(false, reports.StateNew)
@@ -106,18 +106,16 @@ func (r *actRepository) night(succeeds bool, state reports.FindingState) {
 	r.t.Helper()
 	r.nights++
 	r.artifacts = r.t.TempDir()
-	const home = "/run/runner" // caches have absolute paths
-	require.NoError(r.t, os.RemoveAll(home))
-	require.NoError(r.t, os.MkdirAll(home+"/temp", 0o755))
-
+	home := r.t.TempDir()
 	act := r.with("HOME="+home, "GOPATH="+home+"/go", "XDG_CACHE_HOME=", "ARTIFACTS="+r.artifacts).command(
 		os.Getenv(actEnv), ".github/workflows/sunder.yml", r.standIns,
-		"RUNNER_TEMP="+home+"/temp", "GITHUB_REPOSITORY=team/store", "GITHUB_REF=refs/heads/main", "SHA_REF=4f2a9c1",
+		"GITHUB_REPOSITORY=team/store", "GITHUB_REF=refs/heads/main", "SHA_REF=4f2a9c1",
 		fmt.Sprint("GITHUB_RUN_ID=", r.nights), fmt.Sprint("GITHUB_RUN_NUMBER=", r.nights))
 	act.Dir = r.dir
 	output, err := act.CombinedOutput()
 	r.t.Logf("night %d:\n%s", r.nights, output)
 	require.Equal(r.t, succeeds, err == nil, "night %d: %v", r.nights, err)
+	require.Equal(r.t, r.nights == 1, strings.Contains(string(output), "no memory of earlier nights"))
 	if state == "" {
 		return
 	}

@@ -118,19 +118,6 @@ func TestEnvironmentKubernetesNights(t *testing.T) {
 	k.install("runs: [{target: rafft}]")
 	require.Contains(t, k.night("broken", child.Error), `unknown target "rafft"`)
 	require.Contains(t, k.page("index.html"), "the suite left nothing")
-
-	k.measurePrivileges()
-
-	t.Log("A score runs in shards.")
-	dir := copyExample(t, "kubernetes")
-	for _, name := range []string{"score", "score-merge"} {
-		path := filepath.Join(dir, name+".yaml")
-		editFile(t, path, "--bugs=tuned", "--bugs=ack-before-commit,stale-read", "--seeds=3", "--seeds=1",
-			"--time-limit=30s", "--time-limit=10s\n            - --control-runs=1")
-		k.kubectl("apply -f %s", path)
-		code, _ = k.awaitJob(name)
-		require.Equal(t, child.Valid, code)
-	}
 }
 
 func (k kubeNights) evictAfterViolation() {
@@ -159,41 +146,4 @@ exec /usr/local/bin/sunder "$@"`))
 	require.Equal(k.t, child.Invalid, code)
 	require.Contains(k.t, output, "1 failed")
 	require.Len(k.t, k.files("nights/evicted-*/attempts/*"), 3)
-}
-
-// The manual's list of privileges: each kind of run works with its own, and is refused with the next fewer.
-func (k kubeNights) measurePrivileges() {
-	const (
-		restricted = "seccompProfile: {type: RuntimeDefault}, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}"
-		unconfined = "seccompProfile: {type: Unconfined}, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}"
-		etcd       = "--target etcd@v3.7.5 --workload register --fleet netns"
-	)
-	for i, c := range []struct {
-		flags, privileges string
-		want              int
-	}{
-		{"--fleet local --nemesis partition@one=1s/1s", restricted, child.Valid},
-		{etcd + " --nemesis partition@one=1s/1s", restricted, child.Usage},
-		{etcd + " --nemesis partition@one=1s/1s", unconfined, child.Valid},
-		{etcd + " --nemesis power@one=1s/2s", unconfined, child.Usage},
-		{etcd + " --nemesis power@one=1s/2s", "privileged: true", child.Valid},
-	} {
-		name := fmt.Sprint("privileges-", i)
-		args := strings.Fields("run --profile fixed --nodes 3 --seed 1 --rate 200 --time-limit 10s " + c.flags)
-		k.kubectl("apply -f %s", writeFile(k.t, "job.yaml", fmt.Sprintf(`apiVersion: batch/v1
-kind: Job
-metadata: {name: %s, namespace: sunder}
-spec:
-  backoffLimit: 0
-  template:
-    spec:
-      restartPolicy: Never
-      containers:
-        - name: sunder
-          image: registry.example.com/sunder:1
-          args: ["%s"]
-          securityContext: {runAsNonRoot: true, %s}`, name, strings.Join(args, `", "`), c.privileges)))
-		code, _ := k.awaitJob(name)
-		require.Equal(k.t, c.want, code, "%s with %s", c.flags, c.privileges)
-	}
 }

@@ -1,7 +1,7 @@
 name: stand-in for actions/cache/restore
 description: Unpacks the latest cache in $CACHES whose key has the prefix.
 inputs:
-  path: {description: ignored because the archive has it}
+  path: {description: one directory}
   key: {description: ignored}
   restore-keys: {description: one prefix}
 outputs:
@@ -14,8 +14,10 @@ runs:
     - id: restore
       shell: bash
       env:
+        RESTORED: ${{ inputs.path }}
         PREFIX: ${{ inputs.restore-keys }}
       run: |
         latest=$(ls -t "$CACHES/$PREFIX"* 2>/dev/null | head -n 1) || exit 0
-        tar -xPf "$latest"
+        mkdir -p "${RESTORED/#\~/$HOME}"
+        tar -xf "$latest" -C "${RESTORED/#\~/$HOME}"
         echo "key=${latest##*/}" >>"$GITHUB_OUTPUT"

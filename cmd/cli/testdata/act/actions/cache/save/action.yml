@@ -1,7 +1,7 @@
 name: stand-in for actions/cache/save
-description: Packs a path into $CACHES. As on GitHub, a key is never overwritten.
+description: Packs a directory into $CACHES. As on GitHub, a key is never overwritten.
 inputs:
-  path: {description: one path}
+  path: {description: one directory}
   key: {description: the name of the cache}
 runs:
   using: composite
@@ -11,4 +11,4 @@ runs:
         SAVED: ${{ inputs.path }}
         KEY: ${{ inputs.key }}
       run: |
-        [ -e "$CACHES/$KEY" ] || tar -cPf "$CACHES/$KEY" "${SAVED/#\~/$HOME}"
+        [ -e "$CACHES/$KEY" ] || tar -cf "$CACHES/$KEY" -C "${SAVED/#\~/$HOME}" .
