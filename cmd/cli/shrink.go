@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -124,5 +125,19 @@ func (f *shrinkFlags) print(w io.Writer, r reproducer.Result) {
 	}
 	fmt.Fprintln(w, "report of a try:", filepath.Join(r.Hit.Dir, reports.HTMLFile))
 	fmt.Fprintln(w, "for maintainers:", filepath.Join(f.out, bugreport.File))
-	fmt.Fprintln(w, "to test a fix:   sunder repeat", child.Quote(path))
+	fmt.Fprintln(w, "to test a fix:   sunder repeat", child.Quote(path)+f.fixedServer(r.Reproducer))
+}
+
+// fixedServer returns the flags with which 'sunder repeat' tests a fix. Without flags, it starts the reproducer's own
+// server, and a user cannot fix that if it has a planted bug or is a release.
+func (f *shrinkFlags) fixedServer(r reproducer.Reproducer) string {
+	switch {
+	case len(r.Starts()) > 0:
+		return ""
+	case r.Flags["bug"] != "":
+		return " --target " + child.Quote(cmp.Or(r.Target, r.System()))
+	case f.Targets[r.System()].WorkTree != nil:
+		return " --source YOUR_CHECKOUT"
+	}
+	return ""
 }

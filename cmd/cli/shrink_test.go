@@ -24,7 +24,7 @@ func TestShrink(t *testing.T) {
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
 	command, said, _ := strings.Cut(stdout, "\n")
 	require.Subset(t, strings.Fields(command), []string{"--bug=cas-unchecked", "--nodes=3", "--seed=3"})
-	require.Contains(t, said, "sunder repeat "+filepath.Join(out, reproducer.File))
+	require.Contains(t, said, "sunder repeat "+filepath.Join(out, reproducer.File)+" --target raft\n")
 	r, err := reproducer.Read(filepath.Join(out, reproducer.File))
 	require.NoError(t, err)
 	require.Positive(t, r.Rate.Hits)
@@ -42,4 +42,22 @@ func TestShrink(t *testing.T) {
 	code, _, stderr = typed(t, "shrink", dir, "--need", "4")
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, stderr, "--need must be from 1 to --tries (3)")
+}
+
+func TestShrinkNamesAServerThatCanHaveTheFix(t *testing.T) {
+	t.Parallel()
+	f := shrinkFlags{app: app{Catalogue: Default()}}
+	for name, test := range map[string]struct {
+		flags reproducer.Flags
+		want  string
+	}{
+		"a planted bug":              {reproducer.Flags{"bug": "x"}, " --target raft"},
+		"a planted bug in a release": {reproducer.Flags{"target": "etcd@v3.6.16", "bug": "x"}, " --target etcd@v3.6.16"},
+		"a release":                  {reproducer.Flags{"target": "consul@v1.22.7"}, " --source YOUR_CHECKOUT"},
+		"a working tree":             {reproducer.Flags{"target": "etcd", "source": "."}, ""},
+		"a target file":              {reproducer.Flags{"target": "kv.yaml"}, ""},
+		"an installed server":        {reproducer.Flags{"target": "redis"}, ""},
+	} {
+		require.Equal(t, test.want, f.fixedServer(reproducer.Reproducer{}.With(test.flags)), name)
+	}
 }

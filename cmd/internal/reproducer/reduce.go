@@ -68,6 +68,7 @@ func (s *shrinking) tryWithout(ctx context.Context, r reduction) error {
 	}
 	record := s.without[r.id]
 
+	s.say("Trying without %s.", cmp.Or(r.part, "several parts"))
 	for t := s.tallyOf(r.candidate); t.hits < s.Need || t.meanTime() > slowest; {
 		try, err := s.try(ctx, r.candidate, limit)
 		if err != nil {

@@ -39,7 +39,7 @@ type Tester struct {
 	KeepInconclusive bool
 	// Persistent makes all tries that it may, unless one is a hit or they cannot be judged.
 	Persistent bool
-	// Say, if set, receives a line for each try.
+	// Say, if set, receives the progress, with a line for each try.
 	Say func(format string, args ...any)
 	// Others has the first run of each other finding, by its signature. Those runs are not discarded.
 	Others map[string]string

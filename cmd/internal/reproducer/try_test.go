@@ -294,6 +294,15 @@ func TestShrinkKeepsWhatIsNecessary(t *testing.T) {
 	require.Empty(t, r.Untried)
 }
 
+func TestShrinkSaysWhatATryLacks(t *testing.T) {
+	var said strings.Builder
+	s := Shrinker{Budget: DefaultBudget, Tries: DefaultTries, Need: DefaultNeed}
+	s.Say = func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
+	_, _, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
+	require.NoError(t, err)
+	require.Regexp(t, `Trying without --target-flag b\.\n2 steps every`, said.String())
+}
+
 func TestShrinkKeepsItsBudget(t *testing.T) {
 	s := Shrinker{Budget: time.Minute, Tries: DefaultTries, Need: DefaultNeed}
 	r, took, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
