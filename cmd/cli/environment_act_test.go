@@ -115,7 +115,7 @@ func (r *actRepository) night(succeeds bool, state reports.FindingState) {
 	output, err := act.CombinedOutput()
 	r.t.Logf("night %d:\n%s", r.nights, output)
 	require.Equal(r.t, succeeds, err == nil, "night %d: %v", r.nights, err)
-	require.Equal(r.t, r.nights == 1, strings.Contains(string(output), "no memory of earlier nights"))
+	require.Equal(r.t, r.nights == 1, strings.Contains(string(output), "has no earlier nights"))
 	if state == "" {
 		return
 	}

@@ -84,7 +84,7 @@ var tenNights = []playedNight{
 	},
 	{
 		about: "the cache is lost", lostCache: true, cases: "ok phantom", repeats: "phantom phantom phantom",
-		tickets: "fixed.yaml", code: child.Invalid, second: reports.StateReturned, says: "has no memory of earlier nights",
+		tickets: "fixed.yaml", code: child.Invalid, second: reports.StateReturned, says: "has no earlier nights",
 	},
 	{
 		about: "a version of etcd has stale reads", lostCache: true, suite: "etcd-old.yaml", code: child.Invalid,
@@ -164,7 +164,7 @@ func TestTenRecordedNights(t *testing.T) {
 		}
 		code, stdout, stderr := typed(t, args...)
 		require.Equal(t, n.code, code, "%s%s", stdout, stderr)
-		require.Equal(t, i == 0 || n.lostCache, strings.Contains(stderr, "has no memory of earlier nights"), stderr)
+		require.Equal(t, i == 0 || n.lostCache, strings.Contains(stderr, "has no earlier nights"), stderr)
 		n.requireMorning(t, out, memory)
 		if n.inREADME && *takePictures {
 			page, _, _ := strings.Cut(string(storedBytes(t, memory, reports.IndexFile)), "<script>") // it would call the page old

@@ -168,8 +168,8 @@ func (m *Memory) read() {
 			}
 		}
 	}
-	m.warn("%s has no memory of earlier nights, so every finding is new. Unless this is the first night, make sure "+
-		"that the job keeps that directory", m.path)
+	m.warn("the directory %s has no earlier nights, so every finding is new. Unless this is the first night, "+
+		"make sure that the job keeps that directory", m.path)
 }
 
 func readState(path string) (s state, err error) {

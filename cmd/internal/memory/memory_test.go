@@ -432,7 +432,7 @@ func TestADamagedMemoryHidesNothing(t *testing.T) {
 		kept        bool
 	}{
 		"one copy":        {map[string]string{File: "{"}, "ongoing", "is damaged", false},
-		"both copies":     {map[string]string{File: "{", backupFile: ""}, "new", "no memory of earlier nights", false},
+		"both copies":     {map[string]string{File: "{", backupFile: ""}, "new", "has no earlier nights", false},
 		"a path":          {map[string]string{File: `{"version":1,"latest":{},"sizes":{},"findings":[{"example":{"id":"../x"}}]}`}, "ongoing", "is damaged", false},
 		"a later release": {map[string]string{File: `{"version":2}`}, "new", "was not added", true},
 		"a foreign page":  {map[string]string{reports.IndexFile: "<h1>mine</h1>"}, "ongoing", "was not added", true},
