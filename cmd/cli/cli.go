@@ -195,8 +195,9 @@ proved nothing), 254 usage error, 255 harness error, 130 interrupted.`,
 		cmd.Hidden = true
 		root.AddCommand(cmdline.WithoutDefaults(cmd))
 	}
+	completions := a.completions()
 	for _, cmd := range root.Commands() {
-		a.complete(cmd)
+		registerCompletions(cmd, completions)
 		cmdline.RefuseSecondFiles(cmd.Flags(), a.targets().IsFile)
 	}
 	return root

@@ -10,13 +10,13 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 )
 
-// complete registers shell completions for the values of a command's flags.
-func (a app) complete(cmd *cobra.Command) {
+// completions returns the values that a shell offers for each flag.
+func (a app) completions() map[string][]string {
 	var bugs []string
 	for _, b := range a.targets().Bugs() {
 		bugs = append(bugs, b.Name+"\t"+b.About)
 	}
-	all := map[string][]string{
+	return map[string][]string{
 		"target":   sorted(a.Targets),
 		"fleet":    append(sorted(a.Fleets), spec.FleetAuto),
 		"workload": sorted(a.Workloads),
@@ -27,7 +27,11 @@ func (a app) complete(cmd *cobra.Command) {
 		"checker":  sorted(a.Checkers),
 		"format":   {string(cmdline.Text), string(cmdline.JSON)},
 	}
-	for name, values := range all {
+}
+
+// registerCompletions registers the completions of those flags that a command has.
+func registerCompletions(cmd *cobra.Command, completions map[string][]string) {
+	for name, values := range completions {
 		if cmd.Flags().Lookup(name) == nil {
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -22,25 +23,35 @@ flags: {bug: cas-unchecked, nodes: 1, keys: 1, clients: 2, rate: 400, min-rate: 
 rate: {hits: 5, tries: 5}
 `
 
+// measuredFile writes a reproducer whose rate has a checksum, so that 'sunder repeat' need not measure it first.
+func measuredFile(t *testing.T, text string) string {
+	t.Helper()
+	path := writeFile(t, "r.yaml", text)
+	r, err := reproducer.Read(path)
+	require.NoError(t, err)
+	r.Rate.Fleet = "local"
+	require.NoError(t, r.WithRate(r.Rate).Write(path))
+	return path
+}
+
 func TestRepeat(t *testing.T) {
 	t.Parallel()
-	const (
-		calm = "nemesis: none"
-		idle = `schedule: {faults: ["when behind:100000000 kill n1 for 100ms"]}`
-	)
+	unmeasured := writeFile(t, "r.yaml", uncheckedCAS+"nemesis: none")
+	measured := measuredFile(t, uncheckedCAS+"nemesis: none")
+	idle := measuredFile(t, uncheckedCAS+`schedule: {faults: ["when behind:100000000 kill n1 for 100ms"]}`)
 	for name, c := range map[string]struct {
-		faults, flags string
-		code          int
-		says          string
+		file, flags string
+		code        int
+		says        string
 	}{
-		"reproduced":     {calm, "", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
-		"not reproduced": {calm, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
-		"too few tries":  {calm, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
+		"reproduced":     {unmeasured, "", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
+		"not reproduced": {unmeasured, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
+		"too few tries":  {measured, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
 		"an idle step":   {idle, "--target raft --tries 1", child.Unknown, "acted in 0 of 1 round"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			args := []string{"repeat", writeFile(t, "r.yaml", uncheckedCAS+c.faults), "-o", t.TempDir()}
+			args := []string{"repeat", c.file, "-o", t.TempDir()}
 			code, stdout, stderr := typed(t, append(args, strings.Fields(c.flags)...)...)
 			t.Log(stdout, stderr)
 			require.Equal(t, c.code, code)
@@ -94,7 +105,7 @@ func TestRepeatKeepsTheUsersDirectory(t *testing.T) {
 	empty := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(t.TempDir(), link))
-	file := writeFile(t, "r.yaml", uncheckedCAS+"nemesis: none")
+	file := measuredFile(t, uncheckedCAS+"nemesis: none")
 	for _, out := range []string{empty, link} {
 		requireExit(t, child.Unknown, "repeat", file, "--target", "raft", "--tries", "1", "-o", out)
 		_, err := os.Stat(out)

@@ -11,6 +11,7 @@ import (
 
 // A broken driver is reported promptly, before any client call, once the member listens.
 func TestBrokenDrivers(t *testing.T) {
+	t.Parallel()
 	member, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer member.Close()

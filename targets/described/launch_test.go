@@ -138,6 +138,7 @@ func pickyTarget(t *testing.T, replace ...string) target.Target {
 }
 
 func TestAPickyStoreRunsWithoutAScript(t *testing.T) {
+	t.Parallel()
 	w, err := workloads.NewRegister(workloads.RegisterOptions{
 		Keys: 2, OpsPerKey: 50, Mix: workloads.Mix{"read": 1, "write": 1}, Seed: 1,
 	})
@@ -156,6 +157,7 @@ func TestAPickyStoreRunsWithoutAScript(t *testing.T) {
 }
 
 func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		refusal    string
 		earlyExits int
