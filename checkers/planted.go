@@ -2,6 +2,7 @@ package checkers
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
@@ -25,16 +26,21 @@ func Missed(results []checking.Result) bool {
 // judgePlantedBug reports whether the planted bug was found, that is, whether there is a violation that the bug can
 // cause.
 func judgePlantedBug(t history.Test, results []checking.Result) checking.Result {
+	bug := "the planted bug " + prose.Quote(t.Bug)
+	found := bug + " was found"
+	if strings.Contains(t.Bug, ",") { // a violation does not say which of them has caused it
+		found = "at least one of the planted bugs " + prose.Quote(t.Bug) + " was found"
+	}
+
 	var unrelated []string
 	for _, r := range results {
 		if r.Unrelated(t) {
 			unrelated = append(unrelated, r.Checker)
 		} else if r.Verdict == checking.Invalid {
-			return checking.Result{Checker: plantedResult, Verdict: checking.Valid,
-				Why: fmt.Sprintf("the planted bug %s was found", prose.Quote(t.Bug))}
+			return checking.Result{Checker: plantedResult, Verdict: checking.Valid, Why: found}
 		}
 	}
-	why := fmt.Sprintf("the planted bug %s was not found", prose.Quote(t.Bug))
+	why := bug + " was not found"
 	switch {
 	case len(unrelated) > 0:
 		why += fmt.Sprintf(": it cannot cause the violation that %s found, which is another bug or a false alarm",

@@ -39,6 +39,12 @@ func TestAPlantedBugIsFoundOnlyByAViolationThatItCanCause(t *testing.T) {
 	}
 }
 
+func TestOneViolationDoesNotFindTwoPlantedBugs(t *testing.T) {
+	violation := checking.Result{Checker: "linear", Verdict: checking.Invalid}
+	result := judgePlantedBug(history.Test{Bug: "stale-read,lost-write"}, []checking.Result{violation})
+	require.Equal(t, "at least one of the planted bugs stale-read,lost-write was found", result.Why)
+}
+
 // alwaysInvalid finds a violation in every history.
 type alwaysInvalid struct{}
 

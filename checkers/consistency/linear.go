@@ -279,7 +279,11 @@ func (l linear) explain(
 		return checking.Result{Reason: checking.InternalError, Why: strings.Join(refuted, "; ")}
 	}
 	if more := len(bad) - len(refuted) - 1; more > 0 {
-		r.Why += fmt.Sprintf("; %d more of %s are not linearizable either", more, prose.Count(len(keys), "key"))
+		verb := "are"
+		if more == 1 {
+			verb = "is"
+		}
+		r.Why += fmt.Sprintf("; %d more of %d keys %s not linearizable either", more, len(keys), verb)
 	}
 	if len(refuted) > 0 {
 		r.Why += "; and " + strings.Join(refuted, "; ")
