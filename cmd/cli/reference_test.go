@@ -405,7 +405,7 @@ func targetsPage(t *testing.T, m *markdown, a app) {
 
 func plantedBugsPage(t *testing.T, m *markdown, a app) {
 	scored := map[string]score.Row{}
-	for _, file := range []string{"score.json", "score-servers.json"} {
+	for _, file := range []string{"score.json", "score-etcd.json", "score-consul.json"} {
 		s, err := score.Read(filepath.Join("..", "..", "docs", file))
 		require.NoError(t, err)
 		for _, r := range s.Rows(sunder.DefaultProfile) {
@@ -416,8 +416,7 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 	m.text("`sunder run --target TARGET --bug NAME` switches on a deliberate bug, to test that sunder finds it.\n" +
 		"`sunder list bugs` prints a command for each, and marks the commands that are not known to find their bug.")
 	m.text("*Found* counts the default runs that found the bug, and *median* is the time after which half of all runs had.\n" +
-		"Both come from [score.json](../score.json) and [score-servers.json](../score-servers.json), which `sunder score`\n" +
-		"wrote; [Results](../project/results.md#the-score) has the commands.\n" +
+		"Both come from [the score](../project/results.md#the-score).\n" +
 		"A dash means not measured, or no median. The defaults were not tuned on the bugs marked *held out*.")
 	each(a.Targets, func(target string, _ target.Entry) {
 		var rows [][]string

@@ -43,24 +43,37 @@ func TestFiguresAreCurrent(t *testing.T) {
 
 // scoreFigures gives counts and intervals, because the samples are too small for a percentage.
 func scoreFigures(t *testing.T) map[string]string {
-	var rows []string
-	add := func(system, file string) (total string) {
+	raft, err := score.Read("docs/score.json")
+	require.NoError(t, err)
+	commit := raft.Build["revision"]
+	require.NotEmpty(t, commit, "the score names no commit: build sunder with -buildvcs=true")
+
+	var servers score.Score
+	for _, file := range []string{"docs/score-etcd.json", "docs/score-consul.json"} {
 		s, err := score.Read(file)
 		require.NoError(t, err)
+		require.Equal(t, commit, s.Build["revision"], "%s measures another commit", file)
+		servers.Merge(s)
+	}
+
+	var rows []string
+	add := func(system string, s score.Score) (total string) {
 		var found, runs int
 		for _, group := range []string{"tuned", "held out"} {
 			g := s.Totals("swarm", group == "held out") // the default profile
-			require.NotZero(t, g.Runs, file)
+			require.NotZero(t, g.Runs, system)
 			found, runs = found+g.Found, runs+g.Runs
 			rows = append(rows, fmt.Sprintf("%s | %d %s | %d of %d | %.0f to %.0f %%",
 				system, g.Bugs, group, g.Found, g.Runs, 100*g.Low, 100*g.High))
 		}
 		return fmt.Sprintf("%d of %d", found, runs)
 	}
-	add("the built-in Raft", "docs/score.json")
-	servers := add("etcd and Consul", "docs/score-servers.json")
+	add("the built-in Raft", raft)
+	total := add("etcd and Consul", servers)
 	return map[string]string{
-		"servers-all": servers, "scores": table("system | bugs | runs that found the bug | 95 % interval", rows...),
+		"servers-all":  total,
+		"score-commit": commit[:8],
+		"scores":       table("system | bugs | runs that found the bug | 95 % interval", rows...),
 	}
 }
 
