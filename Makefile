@@ -63,8 +63,8 @@ test: ## unit, simulation, recorded-history and local-fleet tests
 	$(GO) test $(TESTFLAGS) -p 3 ./...
 
 race: ## the packages with concurrent code, under the race detector
-	$(GO) test $(TESTFLAGS) -p 3 -race -skip '^$(SEQUENTIAL_TESTS)$$' \
-		$(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))
+	.ci/race '$(filter-out $(addprefix %/sunder/,$(SLOW_UNDER_RACE)),$(shell $(GO) list ./...))' \
+		$(TESTFLAGS) -p 3 -skip '^$(SEQUENTIAL_TESTS)$$'
 
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
 	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 4 -timeout 20m
@@ -82,7 +82,7 @@ examples: build ## the tests of the example modules
 	for example in $(EXAMPLES); do PATH="$(CURDIR)/bin:$$PATH" $(GO) -C $$example test -count=1 ./... || exit; done
 
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
-	RAPID_SEED=0 $(GO) test -count=1 -race -tags integration -p 1 -parallel 2 -timeout 60m ./...
+	RAPID_SEED=0 .ci/race ./... -count=1 -tags integration -p 1 -parallel 2 -timeout 60m
 
 sim: ## the simulations of Raft, of suites and searches, and of nights, over many more seeds than in test
 	$(GO) test ./targets/raft/sim -sim.seeds 20000 -timeout 60m

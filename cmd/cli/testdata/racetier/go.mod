@@ -1,0 +1,3 @@
+module racetier
+
+go 1.26.0
