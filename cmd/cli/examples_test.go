@@ -11,23 +11,23 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// exampleFiles maps the documentation's target files to the flags that they need.
-var exampleFiles = map[string]string{
-	"python/store.yaml":        "--mix read=50,write=50",
-	"python/driven.yaml":       "--mix read=50,write=50",
-	"maelstrom/register.yaml":  "--mix read=50,write=50",
-	"maelstrom/lists.yaml":     "",
-	"maelstrom/registers.yaml": "",
+// exampleFiles maps the documentation's target files to the flags that they need, and to the checker of their reads.
+var exampleFiles = map[string]struct{ flags, checker string }{
+	"python/store.yaml":        {"--mix read=50,write=50", "linear"},
+	"python/driven.yaml":       {"--mix read=50,write=50", "linear"},
+	"maelstrom/register.yaml":  {"--mix read=50,write=50", "linear"},
+	"maelstrom/lists.yaml":     {"", "cycles"},
+	"maelstrom/registers.yaml": {"", "cycles"},
 }
 
 // Each example is valid as it stands, and invalid when its nodes answer reads from their own state.
 func TestDescribedExamples(t *testing.T) {
 	needTools(t, "python3")
 	t.Parallel()
-	for example, flags := range exampleFiles {
+	for example, c := range exampleFiles {
 		t.Run(example, func(t *testing.T) {
 			t.Parallel()
-			flags += " --min-rate 10 --target ../../docs/examples/" + example
+			flags := c.flags + " --min-rate 10 --target ../../docs/examples/" + example
 			faults := []string{"isolate n2", "isolate n3"}
 			if strings.HasPrefix(example, "python/") { // programs for Maelstrom keep nothing on disk
 				faults[1] = "kill n3"
@@ -35,7 +35,9 @@ func TestDescribedExamples(t *testing.T) {
 			_, stderr := live(t, child.Valid, fastElections.run(t, flags, faults...)...)
 			require.Contains(t, stderr, "(fleet local)")
 			stdout, _ := live(t, child.Invalid, slowElections.run(t, flags+" --target-flag reads=local "+staleReads, "isolate n2", "isolate n3")...)
-			require.Regexp(t, `is not linearizable|(Not serializable|Stale read): `, stdout)
+			// The partitions force a violation, but not its kind: a read that overtakes a copy can cause another first.
+			require.Contains(t, stdout, "linearizable NO (found by "+c.checker+")\n")
+			require.Contains(t, stdout, "finding: "+c.checker+"/")
 		})
 	}
 }
