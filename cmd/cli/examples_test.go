@@ -20,6 +20,10 @@ var exampleFiles = map[string]struct{ flags, checker string }{
 	"maelstrom/registers.yaml": {"", "cycles"},
 }
 
+// localReadAnomaly matches the description of an anomaly that a read from a node's own state can cause.
+const localReadAnomaly = `(?m)is not linearizable|^(Stale read|Non-monotonic read|Read inversion|` +
+	`Not serializable( in (session|real-time) order)?): `
+
 // Each example is valid as it stands, and invalid when its nodes answer reads from their own state.
 func TestDescribedExamples(t *testing.T) {
 	needTools(t, "python3")
@@ -36,6 +40,7 @@ func TestDescribedExamples(t *testing.T) {
 			require.Contains(t, stderr, "(fleet local)")
 			stdout, _ := live(t, child.Invalid, slowElections.run(t, flags+" --target-flag reads=local "+staleReads, "isolate n2", "isolate n3")...)
 			// The partitions force a violation, but not its kind: a read that overtakes a copy can cause another first.
+			require.Regexp(t, localReadAnomaly, stdout)
 			require.Contains(t, stdout, "linearizable NO (found by "+c.checker+")\n")
 			require.Contains(t, stdout, "finding: "+c.checker+"/")
 		})
