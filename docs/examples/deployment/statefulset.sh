@@ -7,6 +7,8 @@
 #   partition   drops the packets of the peer port, in the pod's network namespace
 #   kill        stops the container's processes, as if their machine had failed. The undo sends them SIGKILL, and the
 #               kubelet restarts them. If it delays that, the undo deletes the pod, so etcd's data must be on a claim.
+#
+# No fault touches a process that has the node's network. It may be the runtime's, or Kubernetes' own etcd.
 set -eu
 
 context=staging.example
@@ -34,6 +36,7 @@ members() { kubectl --context="${context:?}" --namespace="${namespace:?}" "$@"; 
 helpers() { kubectl --context="${context:?}" --namespace="${helper_namespace:?}" "$@"; }
 field() { members get pod "$pod" --output="jsonpath={$1}"; }
 container_status=".status.containerStatuses[?(@.name=='$container')]"
+no_process="the container has no process outside the network of the node"
 
 start_helper() {
 	node=$(field .spec.nodeName)
@@ -45,6 +48,7 @@ metadata: {name: $helper}
 spec:
   nodeName: $node
   hostPID: true
+  hostNetwork: true
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: 1
   tolerations: [{operator: Exists}]
@@ -55,21 +59,26 @@ EOF
 }
 
 # on_node COMMANDS runs shell commands in the helper. For them, $@ are the IDs of the container's processes.
+# The container's ID is also in the cgroup of CRI-O's monitor, conmon, and a probe joins the cgroup before it leaves the
+# node's network. Both are left out. The helper has that network too, because it may not be allowed to inspect process 1.
 on_node() {
 	id=$(field "$container_status.containerID")
 	id=${id#*://}
 	[ ${#id} = 64 ] || fail "$pod has no container $container" # a short ID would match other processes
 	helpers exec "$helper" -- sh -ec "
-		set -- \$(grep -Els '[/:-]$id(\.scope)?(/|\$)' /proc/[0-9]*/cgroup | cut -d / -f 3)
+		found=\$(grep -EHs '[/:-]$id(\.scope)?(/|\$)' /proc/[0-9]*/cgroup | grep -v conmon- | cut -d / -f 3 | uniq)
+		for pid in \$found; do
+			if [ /proc/\$pid/ns/net -ef /proc/1/ns/net ]; then continue; fi
+			if [ /proc/\$pid/ns/net -ef /proc/self/ns/net ]; then continue; fi
+			set -- \$* \$pid
+		done
 		$1"
 }
 
 do_partition() {
-	shares_network=$(field .spec.hostNetwork)
-	[ "$shares_network" != true ] || fail "$pod has its node's network, so a partition would hit other pods too"
 	start_helper
 	rules="tcp sport $peer_port counter drop; tcp dport $peer_port counter drop"
-	on_node "nsenter -t \${1:?} -n nft 'table inet sunder {
+	on_node "nsenter -t \${1:?$no_process} -n nft 'table inet sunder {
 		chain input { type filter hook input priority 0; $rules; }
 		chain output { type filter hook output priority 0; $rules; }
 	}'"
@@ -80,13 +89,17 @@ check_partition() {
 		if echo "$rules" | sed -n "/^table inet sunder/,/^}/p" | grep -q "packets [1-9]"; then echo active; fi'
 }
 
-undo_partition() { on_node 'nsenter -t ${1:?} -n nft "add table inet sunder; delete table inet sunder"'; }
+undo_partition() {
+	shares_network=$(field .spec.hostNetwork)
+	[ "$shares_network" != true ] || return 0 # the partition was refused
+	on_node 'nsenter -t ${1:?} -n nft "add table inet sunder; delete table inet sunder"'
+}
 
 do_kill() {
 	claims=$(field '.spec.volumes[*].persistentVolumeClaim')
 	[ -n "$claims" ] || fail "$pod has no claim, so it might lose its data"
 	start_helper
-	on_node 'kill -STOP "$@"'
+	on_node "kill -STOP \${*:?$no_process}"
 }
 
 check_kill() { on_node 'if grep -qs "^State:.T" "/proc/${1-none}/status"; then echo active; fi'; }
@@ -121,7 +134,11 @@ forward-[0-9]*)
 	done
 	;;
 logs-) members logs --follow --tail=0 --container="$container" "$pod" ;;
-do-partition | do-kill) "do_$fault" ;;
+do-partition | do-kill)
+	shares_network=$(field .spec.hostNetwork)
+	[ "$shares_network" != true ] || fail "$pod has its node's network, so a fault could hit Kubernetes itself"
+	"do_$fault"
+	;;
 undo-partition | undo-kill)
 	start_helper # again, in case it was deleted
 	"undo_$fault"
