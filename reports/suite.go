@@ -75,6 +75,8 @@ type Suite struct {
 	Done     bool          `json:"done"`
 	Took     time.Duration `json:"took_ns"`  // its duration
 	Outcomes []Outcome     `json:"outcomes"` // one entry for each run
+	// Totals has what the runs have shown, for each server. Repeats of findings and runs of a base are not counted.
+	Totals []Totals `json:"totals,omitempty"`
 	// Findings are tonight's, and those of earlier nights that were still open. The most urgent come first.
 	Findings []SuiteFinding `json:"findings,omitempty"`
 	// Caveats counts the runs by the known bugs that they tolerated or avoided, and by what they did not check.

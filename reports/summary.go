@@ -116,6 +116,8 @@ type Summary struct {
 	// Availability measures outages. Starved says why the machine was too busy for the run, if it was.
 	Availability liveness.Availability `json:"availability"`
 	Starved      string                `json:"starved,omitempty"`
+	// Totals is what the run adds to those of a suite or a search. It is nil in the summaries of earlier releases.
+	Totals *Totals `json:"totals,omitempty"`
 }
 
 // Failover returns the failover time over all faults. It is zero if no election was measured, or if the summary is from
@@ -219,6 +221,7 @@ func (r Run) Summarize() Summary {
 	r.addScope(&s)
 	r.addCalls(&s)
 	r.addFaults(&s, t)
+	s.Totals = r.totals(s)
 	s.Why = r.explain(s) // last, because it mentions much of the above
 	return s
 }
@@ -356,15 +359,20 @@ func (r Run) explain(s Summary) string {
 }
 
 // availability returns what the checker recovery has measured. It is zero if that is missing or malformed.
-func (r Run) availability() (measured liveness.Availability) {
-	for _, result := range r.Results {
+func (r Run) availability() liveness.Availability {
+	return attachment[liveness.Availability](r.Results, liveness.KindAvailability)
+}
+
+// attachment decodes the last attachment of a kind. It returns the zero value if that is missing or malformed.
+func attachment[T any](results []checking.Result, kind string) (value T) {
+	for _, result := range results {
 		for _, a := range result.Attach {
-			if a.Kind == liveness.KindAvailability {
-				measured, _ = checking.Decode[liveness.Availability](a.Data)
+			if a.Kind == kind {
+				value, _ = checking.Decode[T](a.Data)
 			}
 		}
 	}
-	return measured
+	return value
 }
 
 // completeness divides the checkers into those that saw and classified the calls of all workloads, and the others.

@@ -95,7 +95,8 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 }
 
 // displayChanges is like display, but leaves out the rows that have not changed. It prints nothing more than warnings
-// if no row has, and the outcomes that did not pass for other reasons are those of the last night.
+// if no row has, and the outcomes that did not pass for other reasons are those of the last night. But test cases
+// that tested nothing always get a line, or a dead job would be as silent as a green one.
 func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Suite) func(record.Result) {
 	troubles := func(s reports.Suite) (all []string) {
 		for _, o := range s.Outcomes {
@@ -108,10 +109,27 @@ func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Suite) fu
 	return func(r record.Result) {
 		warnOf(cmd.ErrOrStderr(), r.Suite)
 		r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f reports.SuiteFinding) bool { return !f.Changed })
-		if len(r.Findings) > 0 || !slices.Equal(troubles(r.Suite), troubles(last)) {
+		switch untested := countUntested(r.Suite); {
+		case len(r.Findings) > 0 || !slices.Equal(troubles(r.Suite), troubles(last)):
 			printOutcomes(cmd.OutOrStdout(), memoryDir, r.Suite)
+		case untested > 0:
+			console.New(cmd.OutOrStdout()).Linef("%s: %d of %s again tested nothing; see %s", r.Name, untested,
+				prose.Count(len(r.Outcomes), "test case"), filepath.Join(memoryDir, reports.IndexFile))
 		}
 	}
+}
+
+// countUntested counts the test cases without a verdict. Unknown ones count if no server got a verdict at all.
+func countUntested(s reports.Suite) int {
+	judgesServer := func(o reports.Outcome) bool {
+		hasVerdict := o.Status == reports.Passed || o.Status == reports.Failed
+		return hasVerdict && !reports.Expectation(o.Expect).Violation()
+	}
+	n := s.Count(reports.Broken) + s.Count(reports.NotRun)
+	if !slices.ContainsFunc(s.Outcomes, judgesServer) {
+		n += s.Count(reports.Unknown)
+	}
+	return n
 }
 
 func warnOf(w io.Writer, s reports.Suite) {
@@ -141,6 +159,7 @@ func countFindings(s reports.Suite) (n int) {
 
 func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 	const mostNotRun = 3 // with more, their commands would bury the cause
+	console.New(w).Totals(s)
 	var reasons []string
 	page := reports.IndexFile
 	totals := fmt.Sprintf("%d passed, %d failed, %d unknown, %d errors, %d not run", s.Count(reports.Passed),

@@ -33,6 +33,14 @@ func (f Fault) Since() time.Duration {
 	return f.InForce
 }
 
+// LongFault is a typical timeout of a client, or of a node that forwards a request.
+const LongFault = 30 * time.Second
+
+// Long reports whether the fault was confirmed, and lasted for more than [LongFault].
+func (f Fault) Long() bool {
+	return f.Confirmed && f.Healing != Never && f.Healing-f.InForce > LongFault
+}
+
 // Maintenance reports whether the fault is an orderly operation, such as a leadership transfer, a compaction or a
 // graceful restart, as opposed to a failure.
 func (f Fault) Maintenance() bool {

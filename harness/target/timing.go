@@ -1,10 +1,6 @@
 package target
 
-import (
-	"time"
-
-	"github.com/sunder-dev/sunder/harness/history"
-)
+import "github.com/sunder-dev/sunder/harness/history"
 
 // TimingReporter is a target that knows its members' heartbeat interval and election timeout.
 type TimingReporter interface{ Timing() history.Timing }
@@ -34,4 +30,4 @@ func Adapts(t Target) bool {
 }
 
 // LongFault is a typical timeout of a client, or of a node that forwards a request.
-const LongFault = 30 * time.Second
+const LongFault = history.LongFault

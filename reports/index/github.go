@@ -37,6 +37,7 @@ func Markdown(s reports.Suite) string {
 		s.Count(reports.NotRun),
 		s.Took.Round(time.Second),
 	)
+	writeTotals(&b, s)
 	writeFindings(&b, s)
 	const maxWarnings = 20
 	left := max(0, len(s.Warnings)-maxWarnings)
@@ -65,16 +66,13 @@ func Markdown(s reports.Suite) string {
 	}
 	fmt.Fprintf(&b, "\n| | run | took | |\n| --- | --- | --- | --- |\n")
 	for _, o := range s.Outcomes {
-		if o.Status == reports.Passed && reports.Expectation(o.Expect).AllowsViolation() {
-			o.Why = fmt.Sprintf("As expected (%s): %s", o.Expect, o.Why)
-		}
 		line := fmt.Sprintf(
 			"| %s %s | %s | %s | %s |\n",
 			marks[o.Status],
 			o.Status,
 			markdown(o.Name),
 			o.Took.Round(100*time.Millisecond),
-			markdown(view.Clip(o.Why, 200)),
+			markdown(reason(o)),
 		)
 		if b.Len()+len(line) > maxMarkdown-200 {
 			left++
@@ -88,7 +86,27 @@ func Markdown(s reports.Suite) string {
 	return b.String()
 }
 
-// writeFindings writes the table of findings, the lines that settle them, and the known bugs.
+// writeTotals writes what the runs have shown, and folds the known bugs.
+func writeTotals(b *strings.Builder, s reports.Suite) {
+	b.WriteString("\n")
+	for _, line := range view.Totals(s) {
+		if b.Len() > maxMarkdown/8 {
+			b.WriteString("- The page has the rest.\n")
+			break
+		}
+		fmt.Fprintf(b, "- **%s:** %s\n", view.Capital(line.Label), markdown(line.Text))
+	}
+	if len(s.Caveats) == 0 {
+		return
+	}
+	fmt.Fprintf(b, "\n<details><summary>Known bugs and other caveats (%d)</summary>\n\n", len(s.Caveats))
+	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
+		fmt.Fprintf(b, "- In %s: %s\n", view.Count(s.Caveats[caveat], "run"), markdown(caveat))
+	}
+	b.WriteString("\n</details>\n")
+}
+
+// writeFindings writes the table of findings, and the lines that settle them.
 func writeFindings(b *strings.Builder, s reports.Suite) {
 	const most = 50
 	rows := slices.DeleteFunc(slices.Clone(s.Findings), func(f reports.SuiteFinding) bool { return f.With != "" })
@@ -107,9 +125,6 @@ func writeFindings(b *strings.Builder, s reports.Suite) {
 			fmt.Fprintf(b, "\nTo accept or settle %s, add one of these lines to your file of findings:\n\n```yaml\n%s\n```\n",
 				markdown(f.Title()), strings.ReplaceAll(f.Entries, "```", "` ` `"))
 		}
-	}
-	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
-		fmt.Fprintf(b, "\nIn %s: %s\n", view.Count(s.Caveats[caveat], "run"), markdown(caveat))
 	}
 }
 

@@ -31,6 +31,7 @@ const (
 // index is the data of the template.
 type index struct {
 	reports.Runs
+	Cases  []reports.Outcome // of the directory's suite
 	Rows   []indexRow
 	Listed []reports.Found // newest first
 	More   int             // runs that are not listed
@@ -56,6 +57,17 @@ func (x index) Green() bool {
 // IsExpected is [expected] for the template.
 func (index) IsExpected(r reports.Found) bool { return expected(r) }
 
+// Reason is [reason] for the template.
+func (index) Reason(o reports.Outcome) string { return reason(o) }
+
+// reason returns the beginning of the reason for an outcome, for a table.
+func reason(o reports.Outcome) string {
+	if o.Status == reports.Passed && reports.Expectation(o.Expect).AllowsViolation() {
+		o.Why = fmt.Sprintf("As expected (%s): %s", o.Expect, o.Why)
+	}
+	return view.Clip(o.Why, 200)
+}
+
 // expected reports whether a run passed although it is invalid, such as a demo or a run with a planted bug.
 func expected(r reports.Found) bool {
 	return r.Status == reports.Passed && r.Verdict == checking.Invalid
@@ -71,6 +83,9 @@ type indexRow struct {
 	Coverage                           reports.Coverage // combined over all squares
 	Trends                             []trend
 }
+
+// Latest returns the newest run of a row.
+func (row indexRow) Latest() reports.Found { return row.Squares[len(row.Squares)-1] }
 
 // trend is the course of one measurement over the runs of a test case.
 type trend struct {
@@ -214,6 +229,7 @@ func newIndex(found reports.Runs) index {
 func (x *index) showSuite() {
 	x.Bad = nil
 	x.Lost = nil
+	x.Cases = slices.DeleteFunc(slices.Clone(x.Suite.Outcomes), func(o reports.Outcome) bool { return o.ID == "" })
 	for _, status := range reports.Statuses() {
 		x.Counts[status] = x.Suite.Count(status)
 	}

@@ -53,6 +53,7 @@ var functions = template.FuncMap{
 	"states":   states,
 	"rows":     rows,
 	"troubles": troubles,
+	"totals":   totalsOf,
 	"window":   Window,
 	"count":    Count,
 	"class":    func(s reports.Status) string { return strings.ReplaceAll(string(s), " ", "-") },

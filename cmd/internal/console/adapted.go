@@ -2,11 +2,11 @@ package console
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // adapted reports how a run was fitted to its target.
@@ -16,25 +16,16 @@ func (s Summary) adapted() (rows []Row) {
 			fmt.Sprintf("at most %.0f calls a second at first; the cluster answered %.0f without faults",
 				c.Limit, c.Throughput)})
 	}
-	if long, longest, needed := s.longFaults(); needed && long > 0 {
-		rows = append(rows, Row{"timeouts", fmt.Sprintf("%s lasted more than %s, the longest %s",
-			prose.Count(long, "fault"), target.LongFault, longest.Round(time.Second))})
-	}
-	return rows
-}
 
-// longFaults counts the faults that may have outlasted the target's timeouts, and reports whether the run needed some.
-func (s Summary) longFaults() (long int, longest time.Duration, needed bool) {
-	notes := s.History.Notes()
-	if notes.Test == nil || !notes.Test.LongFaults {
-		return 0, 0, false
-	}
-	for _, f := range notes.Faults {
-		if held := f.Healing - f.InForce; f.Confirmed && f.Healing != history.Never && held > target.LongFault {
-			long++
-			longest = max(longest, held)
+	var long []time.Duration
+	for _, f := range s.History.Notes().Faults {
+		if f.Long() {
+			long = append(long, f.Healing-f.InForce)
 		}
 	}
-	failedFast := notes.Test.FailFast && len(notes.Findings) > 0
-	return long, longest, !failedFast
+	if t, _ := s.History.Test(); t.LongFaults && long != nil {
+		rows = append(rows, Row{"timeouts", fmt.Sprintf("%s lasted more than %s, the longest %s",
+			prose.Count(len(long), "fault"), history.LongFault, slices.Max(long).Round(time.Second))})
+	}
+	return rows
 }

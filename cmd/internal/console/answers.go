@@ -12,6 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/view"
 )
 
 // The size of a valid run's summary. With a blank line, the verdict, the command that repeats the run and the path of
@@ -39,6 +41,18 @@ func (p Printer) oneScreen(s Summary) {
 
 	p.rows(answers)
 	fmt.Fprintln(p)
+}
+
+// Totals prints what the runs of a suite or a search have shown, and what they left out.
+func (p Printer) Totals(s reports.Suite) {
+	var rows []Row
+	for _, line := range view.Totals(s) {
+		rows = append(rows, Row{line.Label, OneLine(line.Text)})
+	}
+	if len(s.Caveats) > 0 {
+		rows = append(rows, Row{"caveats", fmt.Sprintf("%d, such as known bugs; the page lists them", len(s.Caveats))})
+	}
+	p.rows(rows)
 }
 
 // rows prints labelled rows. A label that repeats the previous one is left out.
@@ -200,46 +214,10 @@ func times(n int) string {
 	return fmt.Sprintf(" (%d times)", n)
 }
 
-// untested lists the operations that never succeeded, the checks that did not apply, and what the target or the length
-// of the run ruled out.
+// untested lists what the verdict does not cover.
 func (s Summary) untested() (rows []Row) {
-	if _, operations := totals(s.counts()); operations != nil {
-		rows = append(rows, Row{notTested, "these operations never succeeded: " + strings.Join(operations, ", ")})
-	}
-	for _, r := range s.Results {
-		if r.Unchecked {
-			rows = append(rows, Row{notTested, r.Name() + ": " + r.Why})
-		} else if r.Verdict == checking.Valid {
-			rows = append(rows, s.blindSpots(r)...)
-		}
-	}
-	return slices.Concat(rows, s.unchecked())
-}
-
-// blindSpots lists what a checker that passed could not see.
-func (s Summary) blindSpots(r checking.Result) (rows []Row) {
-	if r.Partial != "" {
-		rows = append(rows, Row{notTested, r.Name() + " saw only a part of the run"})
-	}
-
-	var hidden []string
-	taps := s.History.Notes().Taps
-	for _, need := range r.Needs {
-		applied := func(excuse string) bool { return r.Tally != nil && r.Tally.Excused[excuse] > 0 }
-		if slices.ContainsFunc(need.HiddenBy, applied) {
-			hidden = append(hidden, need.Signature)
-		}
-		if need.Instrument != checking.SyncTap || len(taps) == 0 {
-			continue
-		}
-		if tap := taps[len(taps)-1].What; tap.NoSync {
-			rows = append(rows, Row{notTested, "syncs of Raft's log, which the settings may turn off or move"})
-		} else if !tap.Syncs {
-			rows = append(rows, Row{notTested, "syncs of Raft's log, because the run has no simulated disks"})
-		}
-	}
-	if hidden != nil {
-		rows = append(rows, Row{notTested, "an excuse may have hidden " + strings.Join(hidden, ", ")})
+	for _, gap := range s.run().Gaps() {
+		rows = append(rows, Row{notTested, OneLine(gap)})
 	}
 	return rows
 }
@@ -260,27 +238,23 @@ func (s Summary) calls() []Row {
 	if counts == nil {
 		return nil
 	}
-	text, _ := totals(counts)
+	text := totals(counts)
 	if len(counts) <= fewOperations {
 		text += " (" + strings.Join(slices.Sorted(maps.Keys(counts)), ", ") + ")"
 	}
 	return []Row{{"calls", text}}
 }
 
-// totals adds up the calls of all operations, and lists the operations that never succeeded. A compare-and-set that
-// found another value got a correct answer, so it counts as completed.
-func totals(counts map[string]liveness.Counts) (text string, untested []string) {
+// totals adds up the calls of all operations. A compare-and-set that found another value got a correct answer, so it
+// counts as completed.
+func totals(counts map[string]liveness.Counts) string {
 	var completed, failed, indeterminate int
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		c := counts[name]
+	for _, c := range counts {
 		completed += c.OK + c.Mismatch
 		failed += c.Fail - c.Mismatch
 		indeterminate += c.Info
-		if c.OK == 0 {
-			untested = append(untested, name)
-		}
 	}
-	return fmt.Sprintf("%d completed, %d without effect, %d indeterminate", completed, failed, indeterminate), untested
+	return fmt.Sprintf("%d completed, %d without effect, %d indeterminate", completed, failed, indeterminate)
 }
 
 // checked says how many checkers passed, and where their results are.

@@ -44,12 +44,12 @@ func (p Printer) Summary(s Summary) {
 	for _, line := range overview {
 		rows = append(rows, Row{line.Label, line.Text})
 	}
-	if listsAll {
-		rows = slices.Concat(rows, s.unchecked(), s.promise(), s.adapted(), s.failover(), s.coverage())
-	} else {
+	if overview != nil {
 		rows = slices.Concat(rows, s.promise(), s.untested())
 	}
-	if !listsAll && s.measuresFailover() {
+	if listsAll {
+		rows = slices.Concat(rows, s.adapted(), s.failover(), s.coverage())
+	} else if s.measuresFailover() {
 		rows = append(rows, s.failover()...)
 	}
 	if len(rows) > 0 {
@@ -182,19 +182,6 @@ func (s Summary) reason(r checking.Result) string {
 		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Took.Seconds())
 	}
 	return r.Why
-}
-
-// unchecked lists what the target or the length of the run ruled out.
-func (s Summary) unchecked() (rows []Row) {
-	t, _ := s.History.Test()
-	for _, what := range t.Unchecked {
-		rows = append(rows, Row{notTested, OneLine(what)})
-	}
-	if long, _, needed := s.longFaults(); needed && long == 0 {
-		rows = append(rows, Row{notTested, fmt.Sprintf(
-			"faults of more than %s, after which retries can repeat writes; use --time-limit 5m", target.LongFault)})
-	}
-	return rows
 }
 
 // promise names the consistency model that the target promises, unless that is the usual one.

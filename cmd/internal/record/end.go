@@ -299,6 +299,7 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 	end := classify(p.expectation(a), e, seen)
 	if e.results != nil {
 		a.Command = cmp.Or(e.results.Summary.Command, a.Command)
+		end.Totals = totalsOf(e.results.Summary, p.expectation(a), end.Status)
 		end.Outdated = e.results.outdated(p.expectation(a))
 		end.noteOptions(filepath.Join(root, a.Dir), e.results.Summary)
 		if a.Role == Replay && end.Status == reports.Broken && e.results.Summary.OK == 0 {

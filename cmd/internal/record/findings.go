@@ -23,6 +23,7 @@ type night struct {
 	attempts []groupAttempt
 	groups   []*searches
 	caveats  Tally
+	totals   totals
 }
 
 type groupAttempt struct {
@@ -63,6 +64,7 @@ func (n *night) add(group *searches, j Job, a Attempt) {
 		run.Profile = e.Profile
 		run.Deployment = e.Deployment
 	}
+	n.totals.add(a)
 	n.runs = append(n.runs, run)
 	n.attempts = append(n.attempts, groupAttempt{a, group})
 }

@@ -182,6 +182,8 @@ type End struct {
 	Exits string `json:"exits,omitempty"`
 	// Caveats are the known bugs that the run tolerated or avoided, and what it did not check.
 	Caveats []string `json:"caveats,omitempty"`
+	// Totals is what it adds to those of its server. It is nil in the records of earlier releases.
+	Totals *reports.Totals `json:"totals,omitempty"`
 	// Lacks has the sought signatures that the run could have shown, but did not. Blind says why it could have missed
 	// another one.
 	Lacks []string `json:"lacks,omitempty"`
@@ -205,7 +207,8 @@ type End struct {
 	// Recovered says that the job did not see the attempt end.
 	Recovered bool `json:"recovered,omitempty"`
 
-	accepted bool // see [Background.apply]
+	accepted bool     // see [Background.apply]
+	inBase   []string // see [End.Without]
 }
 
 // A Violation is one kind of violation in a run.

@@ -35,7 +35,7 @@ func (r Record) Result() Result {
 	result.Warnings = slices.Concat(r.Background.Warnings, r.Warnings)
 	result.Outcomes = slices.Clone(r.Problems)
 
-	tonight := &night{}
+	tonight := &night{totals: totals{}}
 	var jobs []Job
 	for _, j := range r.Jobs {
 		jobs = append(jobs, r.Background.applyTo(j))
@@ -76,6 +76,7 @@ func (r Record) Result() Result {
 	result.Unexecuted = unexecutedBy(r.Jobs)
 	result.Warnings = append(result.Warnings, warningsOfUnexecuted(result.Unexecuted)...)
 	result.Caveats = tonight.caveats.Caveats
+	result.Totals = tonight.totals.list()
 	result.Tested = testedBy(r.Jobs)
 	result.OtherDirs = otherDirs(r.Jobs, result.Outcomes)
 	return result

@@ -71,14 +71,16 @@ func (j Job) InBase() map[string]bool {
 // Without returns the end of a run without the violations that the base has too.
 func (e End) Without(inBase map[string]bool) End {
 	var own []Violation
-	caveats := slices.Clip(e.Caveats)
+	var shared []string
 	for _, v := range e.Violations {
 		if inBase[v.Signature] {
-			caveats = append(caveats, "the base also has "+v.Signature)
+			shared = append(shared, "the base also has "+v.Signature)
 		} else {
 			own = append(own, v)
 		}
 	}
+
+	whole := e
 	switch {
 	case len(own) > 0:
 		e.Violations = own
@@ -87,7 +89,9 @@ func (e End) Without(inBase map[string]bool) End {
 	default:
 		return e
 	}
-	e.Caveats = caveats
+	e.Totals = whole.Totals
+	e.Caveats = slices.Concat(whole.Caveats, shared)
+	e.inBase = shared
 	return e
 }
 

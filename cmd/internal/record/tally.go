@@ -20,6 +20,7 @@ type Tally struct {
 	// Reasons counts the unknown runs.
 	Reasons map[checking.Reason]int
 	Caveats map[string]int
+	inBase  map[string]int // those of the caveats that are violations
 }
 
 // Runs returns the number of runs.
@@ -29,6 +30,7 @@ func (t *Tally) add(e End) {
 	if t.Reasons == nil {
 		t.Reasons = map[checking.Reason]int{}
 		t.Caveats = map[string]int{}
+		t.inBase = map[string]int{}
 	}
 	switch e.Status {
 	case reports.NotRun:
@@ -46,6 +48,9 @@ func (t *Tally) add(e End) {
 		t.Reasons[e.Reason]++
 	default:
 		t.Errors++
+	}
+	for _, caveat := range e.inBase {
+		t.inBase[caveat]++
 	}
 	for _, caveat := range e.Caveats {
 		caveat = foreign.Clip(caveat, maxCaveat)
@@ -66,8 +71,8 @@ func (t Tally) String() string {
 		text += " (" + strings.Join(reasons, ", ") + ")"
 	}
 	text += fmt.Sprintf(", %d without a verdict", t.Errors)
-	for _, caveat := range slices.Sorted(maps.Keys(t.Caveats)) {
-		text += fmt.Sprintf("; in %d, %s", t.Caveats[caveat], caveat)
+	for _, caveat := range slices.Sorted(maps.Keys(t.inBase)) {
+		text += fmt.Sprintf("; in %d, %s", t.inBase[caveat], caveat)
 	}
 	return text
 }

@@ -17,5 +17,5 @@ func TestATallyCountsShortenedRuns(t *testing.T) {
 		tally.add(results.judge(reports.ExpectValid))
 	}
 	require.Equal(t, 3, tally.Valid)
-	require.Contains(t, tally.String(), "; in 2, the load ended early, at the memory limit (--check-memory)")
+	require.Equal(t, map[string]int{"the load ended early, at the memory limit (--check-memory) or a failed probe": 2}, tally.Caveats)
 }

@@ -154,7 +154,7 @@ func TestANewFindingIsShrunkOnce(t *testing.T) {
 	require.Equal(t, "log/b", result.Findings[0].Others)
 	require.Len(t, calls(first), 2+2+2+5, "two runs, two tries of the seed, two with fewer nodes, and five fresh ones")
 	require.NotContains(t, calls(first)[1], "--profile=fixed", "the first runs come before any try")
-	require.Contains(t, result.Outcomes[0].Why, "in 2, tolerated x")
+	require.Equal(t, 2, result.Caveats["tolerated x"])
 
 	second := scripted(out, "log/a")
 	second.FailFast = true

@@ -1,7 +1,7 @@
 // Adds a filter that shows only the rows containing all of its words, such as "etcd stale read". The page works without it.
 (() => {
   'use strict';
-  const place = document.getElementById('filter'), rows = [...document.querySelectorAll('tbody tr')];
+  const place = document.getElementById('filter'), rows = [...document.querySelectorAll('.runs tbody tr')];
   if (!rows.length) return;
   const find = document.createElement('input'), left = document.createElement('output');
   find.type = 'search'; find.size = 40;

@@ -1,0 +1,74 @@
+package reports
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/liveness"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// Gaps lists what the verdict does not cover: the operations that never succeeded, the checks that did not apply, and
+// what the target or the length of the run ruled out. [history.Notes.Omissions] has the faults that were left out.
+func (r Run) Gaps() (gaps []string) {
+	if operations := r.neverSucceeded(); operations != nil {
+		gaps = append(gaps, "these operations never succeeded: "+strings.Join(operations, ", "))
+	}
+	for _, result := range r.Results {
+		if result.Unchecked {
+			gaps = append(gaps, result.Name()+": "+result.Why)
+		} else if result.Verdict == checking.Valid {
+			gaps = append(gaps, r.unseenBy(result)...)
+		}
+	}
+
+	t, _ := r.History.Test()
+	gaps = append(gaps, t.Unchecked...)
+	failedFast := t.FailFast && len(r.History.Notes().Findings) > 0
+	if t.LongFaults && !failedFast && !slices.ContainsFunc(r.History.Notes().Faults, history.Fault.Long) {
+		gaps = append(gaps, fmt.Sprintf(
+			"faults of more than %s, after which retries can repeat writes; use --time-limit 5m", history.LongFault))
+	}
+	return gaps
+}
+
+func (r Run) neverSucceeded() (operations []string) {
+	counts := attachment[map[string]liveness.Counts](r.Results, liveness.KindCounts)
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		if counts[name].OK == 0 {
+			operations = append(operations, name)
+		}
+	}
+	return operations
+}
+
+// unseenBy lists what a checker that passed could not see.
+func (r Run) unseenBy(result checking.Result) (gaps []string) {
+	if result.Partial != "" {
+		gaps = append(gaps, result.Name()+" saw only a part of the run")
+	}
+
+	var hidden []string
+	taps := r.History.Notes().Taps
+	for _, need := range result.Needs {
+		applied := func(excuse string) bool { return result.Tally != nil && result.Tally.Excused[excuse] > 0 }
+		if slices.ContainsFunc(need.HiddenBy, applied) {
+			hidden = append(hidden, need.Signature)
+		}
+		if need.Instrument != checking.SyncTap || len(taps) == 0 {
+			continue
+		}
+		if tap := taps[len(taps)-1].What; tap.NoSync {
+			gaps = append(gaps, "syncs of Raft's log, which the settings may turn off or move")
+		} else if !tap.Syncs {
+			gaps = append(gaps, "syncs of Raft's log, because the run has no simulated disks")
+		}
+	}
+	if hidden != nil {
+		gaps = append(gaps, "an excuse may have hidden "+strings.Join(hidden, ", "))
+	}
+	return gaps
+}

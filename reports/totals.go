@@ -1,0 +1,155 @@
+package reports
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports/internal/migrate"
+)
+
+// Totals is what some runs of one server have shown. A run that is expected to find a violation counts only in Expected.
+type Totals struct {
+	Server string `json:"server"`          // the target, with its version and its planted bugs
+	Runs   int    `json:"runs,omitempty"`  // the number of runs
+	Calls  int    `json:"calls,omitempty"` // the number of calls
+	// Linearizable and OneLeader count the runs that checked each property.
+	Linearizable Answers `json:"linearizable,omitzero"`
+	OneLeader    Answers `json:"one_leader,omitzero"`
+	// Keys counts the register keys that Porcupine was given, and ConfirmedKeys those that it found linearizable.
+	Keys          int `json:"keys,omitempty"`
+	ConfirmedKeys int `json:"confirmed_keys,omitempty"`
+	// Terms counts the terms that had a leader, in the runs in which none had two.
+	Terms int `json:"terms,omitempty"`
+	// Partitions, Crashes and PowerFailures count the confirmed faults with that impact. A crash keeps unsynced data.
+	Partitions    int `json:"partitions,omitempty"`
+	Crashes       int `json:"crashes,omitempty"`
+	PowerFailures int `json:"power_failures,omitempty"`
+	// OtherFaults counts the remaining confirmed faults by their family, without maintenance.
+	OtherFaults map[string]int `json:"other_faults,omitempty"`
+	// Starved counts the runs that were short of CPU time.
+	Starved int `json:"starved,omitempty"`
+	// Gaps counts the runs by what they did not test.
+	Gaps map[string]int `json:"gaps,omitempty"`
+	// Expected counts the runs that found a violation as they had to, by its class.
+	Expected map[string]int `json:"expected,omitempty"`
+}
+
+// Answers counts runs by whether they had a property.
+type Answers struct {
+	Yes     int `json:"yes,omitempty"`     // the property held
+	No      int `json:"no,omitempty"`      // it was violated, even if a ticket accepts that
+	Unknown int `json:"unknown,omitempty"` // it was not decided, or the run tested too little
+	// Tolerated counts those of Yes in which the property's checkers had findings of known bugs.
+	Tolerated int `json:"tolerated,omitempty"`
+}
+
+// totals returns the totals of one run. The rest of its summary must be complete.
+func (r Run) totals(s Summary) *Totals {
+	test, _ := r.History.Test()
+	r.Results = migrate.Results(test, r.Results)
+	t := &Totals{Server: serverOf(test), Runs: 1, Calls: s.OK + s.Fail + s.Info}
+	t.Linearizable = r.answer(r.about(checking.Linearizability))
+	t.OneLeader = r.answer(r.about(checking.OneLeaderPerTerm, checking.OneLeaderAtATime))
+	if s.Starved != "" {
+		t.Starved = 1
+	}
+
+	for _, result := range r.Results {
+		if result.Porcupine != nil {
+			t.Keys += result.Porcupine.Keys
+			t.ConfirmedKeys += result.Porcupine.Confirmed
+		}
+		if result.Subject == checking.OneLeaderPerTerm && result.Verdict == checking.Valid && result.Tally != nil {
+			t.Terms += result.Tally.Checked
+		}
+	}
+	if r.sawTwoLeaders() {
+		t.OneLeader = Answers{No: 1}
+		t.Terms = 0
+	}
+
+	t.addFaults(r.History.Notes().Faults)
+	t.Gaps = map[string]int{}
+	for _, gap := range slices.Concat(r.History.Notes().Omissions(), r.Gaps(), t.unchecked()) {
+		t.Gaps[gap] = 1
+	}
+	return t
+}
+
+// serverOf names the server of a test. The version that it reported is added if the target has none.
+func serverOf(t history.Test) string {
+	name := t.Target
+	if t.ServerVersion != "" && !strings.Contains(name, "@") {
+		name += " " + t.ServerVersion
+	}
+	if t.Bug != "" {
+		name += " with the planted bug " + t.Bug
+	}
+	return name
+}
+
+// answer says whether the run had the property that some results are about.
+func (r Run) answer(results []checking.Result) Answers {
+	thorough := r.about(checking.Thoroughness)
+	incomplete := r.Trouble != "" || r.cutShort() || len(thorough) > 0 && checking.Worst(thorough) != checking.Valid
+	switch verdict := checking.Worst(results); {
+	case len(results) == 0:
+		return Answers{}
+	case verdict == checking.Invalid:
+		return Answers{No: 1}
+	case verdict == checking.Unknown || incomplete:
+		return Answers{Unknown: 1}
+	case slices.ContainsFunc(results, func(result checking.Result) bool { return len(result.Tolerated) > 0 }):
+		return Answers{Yes: 1, Tolerated: 1}
+	}
+	return Answers{Yes: 1}
+}
+
+// sawTwoLeaders reports whether any checker did. The messages may show two leaders although the logs do not.
+func (r Run) sawTwoLeaders() bool {
+	twoLeaders := func(f checking.Finding) bool { return f.Anomaly.Name == checking.DoubleLeader }
+	return slices.ContainsFunc(r.Results, func(result checking.Result) bool {
+		return slices.ContainsFunc(slices.Concat(result.Findings, result.Tolerated), twoLeaders)
+	})
+}
+
+// addFaults counts faults by their impact, so that a crash at a failpoint is a crash too.
+func (t *Totals) addFaults(faults []history.Fault) {
+	t.OtherFaults = map[string]int{}
+	for _, f := range faults {
+		if !f.Confirmed || f.Maintenance() {
+			continue
+		}
+		partitions := len(f.Took.Cut)+len(f.Took.Unplugged) > 0
+		if partitions {
+			t.Partitions++
+		}
+		switch {
+		case len(f.Took.Unsynced) > 0:
+			t.PowerFailures++
+		case len(f.Took.Killed) > len(f.Took.Stopped):
+			t.Crashes++
+		case !partitions:
+			family, _, _ := strings.Cut(f.F, ":")
+			t.OtherFaults[family]++
+		}
+	}
+}
+
+// unchecked names the properties that a run did not check, which its report says in their own lines.
+func (t *Totals) unchecked() []string {
+	var properties []string
+	if t.Linearizable == (Answers{}) {
+		properties = append(properties, "linearizability")
+	}
+	if t.OneLeader == (Answers{}) {
+		properties = append(properties, "the number of leaders")
+	}
+	if properties == nil {
+		return nil
+	}
+	return []string{"No check of " + prose.List(properties) + "."}
+}

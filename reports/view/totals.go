@@ -1,0 +1,165 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports"
+)
+
+// This file words the totals of a suite or a search, for its pages, its summary and the terminal.
+
+// Totals returns what the runs of a suite or a search have shown, and what they left out, as labelled lines.
+func Totals(s reports.Suite) (lines []reports.Line) {
+	t := totalsOf(s)
+	if t == nil {
+		return nil
+	}
+	lines = t.Properties
+	for _, server := range t.Servers {
+		text := fmt.Sprintf("%s: %d of %s linearizable; Porcupine confirmed %s; %s with one leader; %s, %s, %s",
+			server.Server, server.Linearizable.Yes, Count(server.Runs, "run"), Count(server.ConfirmedKeys, "key"),
+			Count(server.Terms, "term"), Count(server.Partitions, "partition"), Count(server.Crashes, "crash"),
+			Count(server.PowerFailures, "power failure"))
+		lines = append(lines, reports.Line{Label: "server", Text: text})
+	}
+	lines = append(lines, t.Remarks...)
+	for _, g := range t.Gaps {
+		lines = append(lines, reports.Line{Label: "not tested", Text: fmt.Sprintf("%s (%s)", g.What, g.Where)})
+	}
+	return lines
+}
+
+// totals is the data of the template with that name.
+type totals struct {
+	// Properties answer for all servers together, and Remarks have the other faults, the controls and the starved runs.
+	Properties, Remarks []reports.Line
+	Servers             []reports.Totals
+	Gaps                []gap // the most frequent first
+}
+
+// A gap is something that some runs did not test.
+type gap struct {
+	What, Where string
+	runs        int
+}
+
+// totalsOf returns nil if no run has left results.
+func totalsOf(s reports.Suite) *totals {
+	if len(s.Totals) == 0 {
+		return nil
+	}
+	t := &totals{Gaps: gapsOf(s.Totals)}
+	t.Servers = slices.DeleteFunc(slices.Clone(s.Totals), func(server reports.Totals) bool { return server.Runs == 0 })
+	t.Properties = properties(t.Servers)
+	t.Remarks = remarks(s.Totals)
+	return t
+}
+
+func sum(all []reports.Totals, of func(reports.Totals) int) (n int) {
+	for _, t := range all {
+		n += of(t)
+	}
+	return n
+}
+
+// properties says whether the runs were linearizable, and had one leader.
+func properties(all []reports.Totals) []reports.Line {
+	linearizable := answer(all, func(t reports.Totals) reports.Answers { return t.Linearizable })
+	if keys := sum(all, func(t reports.Totals) int { return t.Keys }); keys > 0 {
+		confirmed := sum(all, func(t reports.Totals) int { return t.ConfirmedKeys })
+		linearizable += fmt.Sprintf("; Porcupine confirmed %d of %s", confirmed, Count(keys, "register key"))
+	}
+	oneLeader := answer(all, func(t reports.Totals) reports.Answers { return t.OneLeader })
+	if terms := sum(all, func(t reports.Totals) int { return t.Terms }); terms > 0 {
+		oneLeader += fmt.Sprintf("; %s had exactly one", Count(terms, "term"))
+	}
+	return []reports.Line{{Label: "linearizable", Text: linearizable}, {Label: "one leader", Text: oneLeader}}
+}
+
+// answer says whether a property held. It is yes only if it held in every run that checked it.
+func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) string {
+	yes := sum(all, func(t reports.Totals) int { return of(t).Yes })
+	no := sum(all, func(t reports.Totals) int { return of(t).No })
+	unknown := sum(all, func(t reports.Totals) int { return of(t).Unknown })
+	runs := Count(sum(all, func(t reports.Totals) int { return t.Runs }), "run")
+	switch {
+	case no > 0:
+		return fmt.Sprintf("NO in %d of %s", no, runs)
+	case unknown > 0:
+		return fmt.Sprintf("unknown in %d of %s, and yes in %d", unknown, runs, yes)
+	case yes == 0:
+		return "not checked"
+	}
+	text := fmt.Sprintf("yes, in %d of %s", yes, runs)
+	if tolerated := sum(all, func(t reports.Totals) int { return of(t).Tolerated }); tolerated > 0 {
+		text += fmt.Sprintf(" (%d with known bugs tolerated)", tolerated)
+	}
+	return text
+}
+
+func remarks(all []reports.Totals) (lines []reports.Line) {
+	others := map[string]int{}
+	expected := map[string]int{}
+	var starved []string
+	for _, t := range all {
+		for family, n := range t.OtherFaults {
+			others[family] += n
+		}
+		for class, n := range t.Expected {
+			expected[class] += n
+		}
+		if t.Starved > 0 {
+			starved = append(starved, fmt.Sprintf("%d of %s of %s", t.Starved, Count(t.Runs, "run"), t.Server))
+		}
+	}
+
+	if len(others) > 0 {
+		lines = append(lines, reports.Line{Label: "other faults", Text: listCounts(others)})
+	}
+	if len(expected) > 0 {
+		lines = append(lines, reports.Line{Label: "controls", Text: "failed as they must: " + listCounts(expected)})
+	}
+	if starved != nil {
+		text := prose.List(starved) + " lacked CPU time, which excuses slow and missing answers"
+		lines = append(lines, reports.Line{Label: "starved", Text: text})
+	}
+	return lines
+}
+
+// listCounts lists counts as in "3 pause, 1 delay", the largest first.
+func listCounts(counts map[string]int) string {
+	names := slices.Sorted(maps.Keys(counts))
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(counts[b], counts[a]) })
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%d %s", counts[name], name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// gapsOf lists each gap once, with the runs that had it.
+func gapsOf(all []reports.Totals) (gaps []gap) {
+	runs := map[string]int{}
+	servers := map[string][]string{}
+	for _, t := range all {
+		for what, n := range t.Gaps {
+			runs[what] += n
+			servers[what] = append(servers[what], t.Server)
+		}
+	}
+
+	allRuns := sum(all, func(t reports.Totals) int { return t.Runs })
+	for _, what := range slices.Sorted(maps.Keys(runs)) {
+		where := Count(runs[what], "run") + " of " + prose.List(servers[what])
+		if runs[what] == allRuns && allRuns > 1 {
+			where = "all runs"
+		}
+		gaps = append(gaps, gap{Capital(strings.TrimSuffix(what, ".")), where, runs[what]})
+	}
+	slices.SortStableFunc(gaps, func(a, b gap) int { return cmp.Compare(b.runs, a.runs) })
+	return gaps
+}
