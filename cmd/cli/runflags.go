@@ -40,8 +40,7 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 		"print the effective settings, or with --attach the commands, and build, start and contact nothing")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, checkers, evidence and timings")
-	flags.StringVar(&f.spec.Lesson, "lesson", "", "text for the top of the report (used by demos)")
-	flags.Lookup("lesson").Hidden = true
+	flags.StringVar(&f.spec.Lesson, "lesson", "", "text for the top of the report, such as why a control must fail")
 	f.format.Add(flags)
 	f.spec.Parts = f.parts(flags)
 	f.spec.DeclareLate()

@@ -28,7 +28,7 @@ var runFlagGroups = []flagGroup{
 	{"Cluster", "profile restore speed sites sites-apart launch-timeout recover-timeout"},
 	{"Checking", "expect threshold known-bugs accept consistency-model min-rate engine check-timeout check-memory " +
 		"fail-fast-on"},
-	{"Output", "format quiet"},
+	{"Output", "format quiet lesson"},
 }
 
 // usage prints the flags of run or up. Cobra has parsed the command line by then, so the help can add the options of

@@ -65,7 +65,9 @@ func (c Cell) Class() string {
 
 	name := strings.Join(c.parts(), "/")
 	for _, flag := range slices.Sorted(maps.Keys(c.Own)) {
-		name += fmt.Sprintf(" %s=%s", flag, c.Own[flag])
+		if flag != "lesson" { // a text for the report
+			name += fmt.Sprintf(" %s=%s", flag, c.Own[flag])
+		}
 	}
 	return name
 }

@@ -100,7 +100,7 @@ type Test struct {
 	// Bug names the planted bug, if any, and Hunt is its reproduction command.
 	Bug  string `json:"bug,omitempty"`
 	Hunt string `json:"hunt,omitempty"`
-	// Lesson is what the run demonstrates, if it is a demo.
+	// Lesson is what the run demonstrates, if it is a demo, or why it should fail, if it is a control.
 	Lesson string `json:"lesson,omitempty"`
 	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
 	Unrelated []string `json:"unrelated,omitempty"`

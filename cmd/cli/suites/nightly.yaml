@@ -26,7 +26,8 @@ runs:
     expect: invalid:mutex
   - target: etcd
     nemesis: power@all=300ms/3s
-    flags: {target-flag: unsafe-no-fsync=true, profile: fixed, fail-fast: true, time-limit: 10m}
+    flags: {target-flag: unsafe-no-fsync=true, profile: fixed, fail-fast: true, time-limit: 10m,
+      lesson: "etcd was told not to sync, so a power failure must lose writes. That is no bug of the server."}
     expect: invalid
   - target: raft
     nemesis: power@all=300ms/2s
@@ -41,26 +42,30 @@ runs:
     fleet: local
     workload: lock
     nemesis: kill@all=1400ms/1s
-    flags: {recipe: client-go, locks: 1, clients: 2, writes: 10000, profile: fixed, fail-fast: true, time-limit: 10m}
+    flags: {recipe: client-go, locks: 1, clients: 2, writes: 10000, profile: fixed, fail-fast: true, time-limit: 10m,
+      lesson: "client-go's leaseTransitions is no fencing token, so this run must fail. That is no bug of the server."}
     expect: invalid:fencing
   - target: redis
     fleet: netns
     workload: [register, lock]
     nemesis: partition:isolate@leader=7s/3s
-    flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 10m}
+    flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 10m,
+      lesson: "Redis acknowledges writes before it replicates them, so a failover must lose some. That is no bug of the server."}
     expect: invalid
   # The first power failure loses writes. If it also damages the stream, nothing can be read, and only the end of the run
   # shows the violation. A long limit would be used up.
   - target: nats
     fleet: netns
     nemesis: power@all=300ms/12s
-    flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 60s}
+    flags: {nodes: 3, profile: fixed, fail-fast: true, time-limit: 60s,
+      lesson: "By default, NATS acknowledges writes before it syncs them, so a power failure must lose some. That is no bug of the server."}
     expect: invalid
   # Only the final reads can show this loss, so the run has time for five partitions, each of which should cause one.
   - target: example:patroni
     fleet: auto
     nemesis: partition:isolate@leader=28s/4s # longer than a lease, which is 20 s from Patroni 3.2 on
-    flags: {nodes: 3, rate: 100, clients: 6, profile: fixed, time-limit: 170s}
+    flags: {nodes: 3, rate: 100, clients: 6, profile: fixed, time-limit: 170s,
+      lesson: "Patroni replicates asynchronously by default, so a failover must lose commits. That is no bug of the server."}
     expect: invalid:eventual
 
   # Raft, etcd and Consul in containers.

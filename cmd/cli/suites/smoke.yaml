@@ -45,6 +45,7 @@ runs:
   - target: bully
     fleet: local
     nemesis: partition:halves=4s/1s
+    flags: {lesson: "The Bully algorithm has no quorum, so a partition must give two leaders. That is no bug of the server."}
     expect: invalid:leader:single,linear
   - target: etcd
     fleet: netns

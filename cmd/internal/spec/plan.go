@@ -156,7 +156,7 @@ func (s *Spec) describeSettings(about *history.Test, randomized Settings) {
 	about.Drawn = slices.Sorted(maps.Keys(randomized))
 	about.Build = sunder.BuildInfo()
 
-	about.Lesson = s.Lesson
+	about.Lesson = cmp.Or(s.Lesson, s.whyItFails(about.Options))
 	about.Hunt = s.Parts.Targets.ReproCommand(s.Bugs)
 	about.Unrelated = s.Parts.Targets.UnrelatedTo(s.Bugs, s.Parts.Checkers)
 }
