@@ -64,8 +64,8 @@ var tenNights = []playedNight{
 		code: child.Invalid, first: reports.StateOngoing, second: reports.StateOngoing, clean: 1,
 	},
 	{
-		about: "it is closed", cases: "ok phantom", repeats: "ok ok ok ok ok ok ok ok ok ok", tickets: "tickets.yaml",
-		code: child.Valid, first: reports.StateClosed, second: reports.StateAccepted, clean: 11, // for 3 hits in 7
+		about: "it is closed", cases: "ok phantom", repeats: strings.Repeat("ok ", 14), tickets: "tickets.yaml",
+		code: child.Valid, first: reports.StateClosed, second: reports.StateAccepted, clean: 15, // for 3 hits in 7
 	},
 	{
 		about: "it returns", cases: "dirty phantom", repeats: "dirty dirty dirty", tickets: "tickets.yaml",

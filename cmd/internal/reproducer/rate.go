@@ -101,19 +101,27 @@ func (r Rate) Luck(clean int) float64 {
 	return p
 }
 
-// rulesOut reports whether some clean tries show that the finding is gone.
-func (r Rate) rulesOut(clean int) bool {
-	const rounding = 1e-9
-	return clean >= LeastClean && r.Luck(clean) <= mostLuck+rounding
+// rulesOut reports whether some clean tries show that the finding is gone, with at most a given chance of luck.
+func (r Rate) rulesOut(clean int, luck float64) bool {
+	const rounding = 1 + 1e-9
+	return clean >= LeastClean && r.Luck(clean) <= luck*rounding
 }
 
 // Needed returns how many clean tries rule out the finding. A single hit in 8 tries needs 152, and four need 8.
-func (r Rate) Needed() int {
+func (r Rate) Needed() int { return r.needed(mostLuck) }
+
+// NeededInSeries is [Rate.Needed] for a test that begins again after each hit, and is in its kth series of tries.
+//
+// If each series had the whole of mostLuck, one would pass by luck sooner or later. The kth gets the share 1/(k(k+1)),
+// and these shares add up to 1 however many series there are.
+func (r Rate) NeededInSeries(k int) int { return r.needed(mostLuck / float64(k) / float64(k+1)) }
+
+func (r Rate) needed(luck float64) int {
 	enough := LeastClean // Luck takes a step for each clean try, so the search starts low
-	for enough < mostClean && !r.rulesOut(enough) {
+	for enough < mostClean && !r.rulesOut(enough, luck) {
 		enough *= 2
 	}
-	return sort.Search(min(enough, mostClean), r.rulesOut)
+	return sort.Search(min(enough, mostClean), func(clean int) bool { return r.rulesOut(clean, luck) })
 }
 
 // highestRate returns the highest rate at which some tries are all clean with a probability of mostLuck.

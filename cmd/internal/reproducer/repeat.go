@@ -117,7 +117,7 @@ func (a *Answer) conclude(rate Rate, last Try) {
 			"measure that with 'sunder repeat --measure' on a server that has the bug"
 	case rate.Hits == 0:
 		a.Why = fmt.Sprintf("%s, but the reproducer does not work here: on its own server, it had hits in %s", clean, rate)
-	case !rate.rulesOut(a.Clean):
+	case !rate.rulesOut(a.Clean, mostLuck):
 		a.Why = fmt.Sprintf("%s, but %d are needed after hits in %s", clean, rate.Needed(), rate)
 	default:
 		a.Verdict = NotReproduced

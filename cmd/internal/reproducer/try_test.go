@@ -206,7 +206,7 @@ func TestNotReproducedIsWrongNoMoreOftenThanItSays(t *testing.T) {
 			var a Answer
 			for a.Verdict != NotReproduced && a.Clean < mostTries && rate.Hits > 0 && !hit() {
 				a.Clean++
-				if rate.rulesOut(a.Clean) {
+				if rate.rulesOut(a.Clean, mostLuck) {
 					a.conclude(rate, Try{})
 					claims = append(claims, a.Luck)
 				}

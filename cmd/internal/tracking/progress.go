@@ -20,7 +20,11 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 		}
 	}
 	for i := range r.Sources {
-		n.assign(&r.Sources[i])
+		s := &r.Sources[i]
+		if s.RepeatHits > 0 { // its rate may be borrowed, or from a release that counted no series
+			s.Series = max(1, s.Series)
+		}
+		n.assign(s)
 	}
 	for i := range n.Runs {
 		run := &n.Runs[i]
@@ -34,6 +38,9 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 
 	for i := range r.Sources {
 		s := &r.Sources[i]
+		if s.Confirmed {
+			s.Series++
+		}
 		switch {
 		case s.Hit: // the night's clean repeats are misses, and lower the rate
 			s.Clean = 0

@@ -39,7 +39,9 @@ func TestOnlyFreshTriesGiveARate(t *testing.T) {
 		"hits of the test case":      {Source{Hits: 9, Runs: 9, Repeats: 500, Clean: 500}, 0, false},
 		"a reliable reproducer":      {Source{RepeatHits: 4, Repeats: 10, Clean: 5}, 5, true},
 		"one clean repeat too few":   {Source{RepeatHits: 4, Repeats: 9, Clean: 4}, 5, false},
-		"misses before its last hit": {Source{RepeatHits: 1, Repeats: 108, Clean: 100}, 152, false},
+		"misses before its last hit": {Source{RepeatHits: 1, Repeats: 108, Clean: 100}, 312, false},
+		"its second series":          {Source{RepeatHits: 4, Repeats: 10, Clean: 5, Series: 2}, 8, false},
+		"after a year of hits":       {Source{RepeatHits: 365, Repeats: 408, Clean: 8, Series: 365}, 7, true},
 	} {
 		require.Equal(t, c.needed, c.source.Needed(), name)
 		require.Equal(t, c.clean, c.source.IsClean(), name)

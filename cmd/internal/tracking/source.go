@@ -47,6 +47,9 @@ type Source struct {
 	// Clean counts those of the Repeats that came after the night of its last hit. The last had the server CleanOn.
 	Clean   int    `json:"clean,omitempty"`
 	CleanOn string `json:"clean_on,omitempty"`
+	// Series numbers the current series of clean repeats. Each night in which an example shows the row begins one, and
+	// a new example continues the count. A hit of a planned run begins none: it only lengthens the way to a closing.
+	Series int `json:"series,omitempty"`
 	// Until is the start of the last run that has counted. A run can be in several records.
 	Until time.Time `json:"until"`
 
@@ -110,7 +113,7 @@ func (s Source) Needed() int {
 	if s.RepeatHits == 0 {
 		return 0
 	}
-	return s.Rate().Needed()
+	return s.Rate().NeededInSeries(max(1, s.Series))
 }
 
 // IsClean reports whether its clean repeats rule out the row.
