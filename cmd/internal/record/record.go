@@ -91,6 +91,9 @@ type Plan struct {
 	Shards int `json:"shards,omitempty"`
 	// Tested is the same for all shards.
 	Tested Identity `json:"tested,omitempty"`
+	// Builds has a fingerprint of the server and its settings for each class of test cases. It is empty if sunder cannot
+	// see all of that server.
+	Builds map[string]string `json:"builds,omitempty"`
 	// Cases are the test cases of this shard. A search has one, which stands for all its runs.
 	Cases []reports.Outcome `json:"cases"`
 	// Partial says that the user has chosen only some test cases of the suite.
