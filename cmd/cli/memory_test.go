@@ -2,9 +2,12 @@ package cli
 
 import (
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -13,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/targets/etcd"
 )
 
 func TestARepeatTakesOnlySeedLoadAndFaultsFromTheMemory(t *testing.T) {
@@ -121,4 +125,50 @@ func TestARepeatHasTheRaceDetectorOfItsExample(t *testing.T) {
 			require.Equal(t, want, test.About.Target)
 		}
 	}
+}
+
+func TestOnlyAServerThatSunderBuildsHasAFingerprint(t *testing.T) {
+	a := app{Catalogue: Default()}
+	buildOf := func(args ...string) string {
+		_, ok := a.describe(args)
+		require.True(t, ok, args)
+		facts, err := a.tested(t.Context(), args, io.Discard)
+		require.NoError(t, err)
+		return a.buildOf(args, facts)
+	}
+	const release = "--target=etcd@v3.6.16"
+	build := buildOf(release, "--seed=1")
+	require.NotEmpty(t, build)
+	require.Equal(t, build, buildOf(release, "--seed=2", "--nemesis=kill", "--time-limit=1m"))
+	require.Equal(t, buildOf("--target=etcd"), buildOf("--target=etcd@"+etcd.DefaultVersion))
+
+	for _, args := range [][]string{{"--target=etcd@v3.5.35"}, {release, "--target-flag=snapshot-count=77"}} {
+		require.NotContains(t, []string{"", build}, buildOf(args...), args)
+	}
+	for _, args := range [][]string{
+		{"--target=" + filepath.Join(nightsData, "store.yaml")},
+		{release, "--image=etcd:nightly", "--fleet=docker"},
+		{"--target=raft"},
+	} {
+		require.Empty(t, buildOf(args...), args)
+	}
+
+	config := writeFile(t, "etcd.yaml", "snapshot-count: 77")
+	before := buildOf(release, "--server-config="+config)
+	require.NoError(t, os.WriteFile(config, []byte("snapshot-count: 78"), 0o644))
+	require.NotEqual(t, before, buildOf(release, "--server-config="+config))
+}
+
+func TestASuiteRecordsTheBuildOfEachTestCase(t *testing.T) {
+	f := suiteFlags{app: app{Catalogue: Default()}}
+	s, err := f.readSuite(writeFile(t, "s.yaml", `runs:
+  - {name: a, target: etcd}
+  - {name: b, target: raft}
+  - {name: c, target: etcd, nemesis: kill}`))
+	require.NoError(t, err)
+	cmd := &cobra.Command{}
+	cmd.SetContext(t.Context())
+	_, builds := f.identify(cmd, s.Cells)
+	require.NotEmpty(t, builds["a"])
+	require.Equal(t, map[string]string{"a": builds["a"], "b": "", "c": builds["a"]}, builds)
 }

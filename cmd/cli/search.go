@@ -130,7 +130,7 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 			return result, cmdline.Usage(cmd, fmt.Errorf("--base: %w", err))
 		}
 	}
-	if s.Tested, err = f.identify(ctx, s, say); err != nil {
+	if s.Tested, err = f.identify(ctx, &s, say); err != nil {
 		return result, err
 	}
 
@@ -161,11 +161,12 @@ var notIdentifying = []string{
 }
 
 // identify returns the identity of a search. Its seed and its budget are no part of that.
-func (f *searchFlags) identify(ctx context.Context, s search.Search, say io.Writer) (record.Identity, error) {
+func (f *searchFlags) identify(ctx context.Context, s *search.Search, say io.Writer) (record.Identity, error) {
 	id, err := f.tested(ctx, slices.Concat(s.Args, s.Pin), say)
 	if err != nil {
 		return nil, err
 	}
+	s.Build = f.buildOf(slices.Concat(s.Args, s.Pin), id)
 	id["flags"] = strings.Join(slices.DeleteFunc(portable(s.Args), func(arg string) bool {
 		flag, _, _ := strings.Cut(arg, "=")
 		return slices.Contains(notIdentifying, flag)

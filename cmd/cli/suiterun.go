@@ -46,31 +46,34 @@ func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.Cell) 
 	if all, err = whole.choose(all); err != nil {
 		return p, err
 	}
-	p.Tested = f.identify(cmd, all)
+	p.Tested, p.Builds = f.identify(cmd, all)
 	return p, cmd.Context().Err()
 }
 
-// identify returns the identity of a suite with these test cases.
-func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) record.Identity {
-	id := record.Identity{}
+// identify returns the identity of a suite with these test cases, and its [record.Plan].Builds.
+func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) (id record.Identity, builds map[string]string) {
+	id = record.Identity{}
+	builds = map[string]string{}
 	plan := sha256.New()
-	seen := map[string]bool{}
+	byInputs := map[string]string{}
 	for _, c := range cells {
 		fmt.Fprintf(plan, "%q %q\n", portable(c.Args()), c.Expect)
 
 		inputs := fmt.Sprint(c.Target, c.Flags)
-		if seen[inputs] {
+		if build, seen := byInputs[inputs]; seen {
+			builds[c.Class()] = build
 			continue
 		}
-		seen[inputs] = true
 		facts, err := f.tested(cmd.Context(), c.Args(), f.progress(cmd))
 		if err != nil { // its runs will report the error, and the others can still be made
 			facts = map[string]string{"target " + c.Target: "unreadable"}
 		}
 		maps.Copy(id, facts)
+		byInputs[inputs] = f.buildOf(c.Args(), facts)
+		builds[c.Class()] = byInputs[inputs]
 	}
 	id["test cases, seeds and flags"] = fmt.Sprintf("%.8x", plan.Sum(nil))
-	return id
+	return id, builds
 }
 
 // execute runs a suite, or the rest of it, and returns the error for its exit code.

@@ -53,6 +53,8 @@ type nightly struct {
 	// anyRepeat, if set, replaces both, by the signature of the example. shard makes the night one of two shards.
 	anyRepeat func(signature string) recordtest.Run
 	shard     int
+	// build is that of its test case.
+	build string
 }
 
 func newNightly(t *testing.T) *nightly {
@@ -90,6 +92,7 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 		}
 	}
 	plan := record.Plan{Kind: record.Suite, Name: "night", Series: n.series, Started: time.Now(), Tested: record.Identity{"target": "v1"}}
+	plan.Builds = map[string]string{n.class: n.build}
 	if n.shard > 0 {
 		plan.Shard = n.shard
 		plan.Shards = 2

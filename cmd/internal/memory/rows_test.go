@@ -157,6 +157,20 @@ func TestARowClosesOnlyWhenEachSourceIsClean(t *testing.T) {
 	require.Len(t, n.tries, 5, "the clean source is not repeated")
 }
 
+func TestARowStaysOpenUntilItsServerChanges(t *testing.T) {
+	n := newNightly(t)
+	n.build = "v1"
+	n.repeat = &bugA
+	n.night(bugA)
+
+	n.repeat = &valid
+	require.Equal(t, []string{"ongoing log/a"}, rows(n.night(valid)))
+	require.Contains(t, n.top(), "clean repeats prove no fix")
+
+	n.build = "v2"
+	require.Equal(t, []string{"no longer reproduced log/a"}, rows(n.night(valid)))
+}
+
 func TestAReproducerThatMissesALiveBugIsReplaced(t *testing.T) {
 	n := newNightly(t)
 	n.shrinker = recordtest.Shrinker()

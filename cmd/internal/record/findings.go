@@ -45,6 +45,7 @@ func (n *night) add(group *searches, j Job, a Attempt) {
 	if a.hasCase() {
 		run.Class = j.Cases[a.Case].Class
 	}
+	run.Build = j.Builds[run.Class]
 	if e.Server == "" && len(e.Violations) > 0 { // an earlier release did not record it
 		run.Server = strings.TrimPrefix(j.Name, SearchPrefix)
 	}

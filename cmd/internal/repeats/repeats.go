@@ -113,7 +113,7 @@ func (t turn) needsRepeat() bool {
 	case !t.row.State.Open():
 		return false
 	case !t.Hit && t.RepeatHits > 0:
-		return !t.IsClean()
+		return !t.HasEnoughRepeats() || t.SameBuild && t.made == 0 // tonight's server may be another
 	case t.Example.Measured:
 		return (!t.Confirmed || t.RepeatHits < measuredHits) && t.made < measuringRepeats
 	}

@@ -28,6 +28,7 @@ type team struct {
 	random *rand.Rand
 	// rate is that of the reproducer, and plannedRate that of the test case.
 	rate, plannedRate float64
+	build             string
 
 	now  time.Time
 	rows tracking.Rows
@@ -48,7 +49,7 @@ func (t *team) fix() {
 
 func (t *team) run(kind tracking.Kind, rate float64) tracking.Run {
 	t.now = t.now.Add(time.Minute)
-	run := tracking.Run{Kind: kind, Started: t.now, Server: "store", Judged: true}
+	run := tracking.Run{Kind: kind, Started: t.now, Server: "store", Build: t.build, Judged: true}
 	run.Example = tracking.Example{ID: fmt.Sprint(t.now.Unix()), Dir: "run", Job: "nightly", Class: "registers"}
 	if t.random.Float64() < rate {
 		run.Violations = []tracking.Violation{{Signature: signature}}
@@ -130,6 +131,38 @@ func TestAFixedBugCloses(t *testing.T) {
 				n, nights[n/2], nights[n/20], nights[n*19/20], nights[n-1])
 			require.Positive(t, nights[0], "each row closes")
 			require.LessOrEqual(t, nights[n/2], tt.median)
+		})
+	}
+}
+
+func TestCleanRepeatsOfTheBuildThatShowedABugProveNoFix(t *testing.T) {
+	// The bug shows in each run of the first night, and then never again.
+	hidden := func() *team {
+		team := &team{random: rand.New(rand.NewPCG(1, 2)), rate: 1, plannedRate: 1, build: "v1"}
+		team.night()
+		team.fix()
+		require.Equal(t, 5, team.night())
+		return team
+	}
+
+	t.Run("the row says why it stays open", func(t *testing.T) {
+		team := hidden()
+		require.Equal(t, 1, team.night(), "one repeat a night looks for another build")
+		require.Contains(t, tracking.Listing(team.rows, "memory")[0].Progress(),
+			"0 of 5 clean repeats; blocked, because the server and its settings are the same")
+	})
+	t.Run("it leaves the list without a claim", func(t *testing.T) {
+		require.Equal(t, tracking.QuietNights-1, hidden().nightsUntil(tracking.Unseen, year))
+	})
+	for name, build := range map[string]string{"another build": "v2", "an unknown build": ""} {
+		t.Run(name+" closes it with its own repeats", func(t *testing.T) {
+			team := hidden()
+			team.build = build
+			repeats := team.night() + team.night()
+			require.Equal(t, tracking.Closed, team.rows[0].State)
+			s := team.rows[0].Sources[0]
+			require.Equal(t, "3 of 8 tries", s.Rate().String())
+			require.Equal(t, repeats, s.Clean)
 		})
 	}
 }

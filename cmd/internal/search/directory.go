@@ -89,7 +89,7 @@ func (s *state) start(ctx context.Context, damage error) error {
 	}
 	err := s.dir.Start(ctx, record.Plan{
 		Kind: record.Search, Name: name, Started: s.this.Started, Shard: s.Shard, Shards: s.Shards, Tested: s.Tested,
-		Cases: []reports.Outcome{runs}, Series: s.Series,
+		Cases: []reports.Outcome{runs}, Series: s.Series, Builds: map[string]string{runs.Class: s.Build},
 	})
 	if err == nil && damage != nil {
 		path := filepath.Join(s.Out, ledger.File)

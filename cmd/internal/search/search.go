@@ -32,8 +32,9 @@ type Search struct {
 	Tested record.Identity
 	// Pin are further arguments, which select the snapshot of a working tree and are no part of any command.
 	Pin []string
-	// Series is that of [record.Plan].
+	// Series is that of [record.Plan], and Build the only one of its Builds.
 	Series string
+	Build  string
 	Nights record.Nights
 	// Repeater, if set, repeats the open findings of earlier nights first.
 	Repeater *repeats.Repeater

@@ -129,6 +129,7 @@ func (r *Row) addRun(run *Run, isHit bool) {
 func (s *Source) addHit(run *Run, r Row) {
 	s.Hit = true
 	s.Server = run.Server
+	s.Build = run.Build
 	s.CleanOn = ""
 	for _, v := range run.Violations {
 		if r.has(v.Signature) {
@@ -167,10 +168,20 @@ func (s *Source) addRepeat(run *Run, r Row, isHit bool) {
 		}
 		return
 	}
+
+	sameBuild := run.Build != "" && run.Build == s.Build
+	if s.SameBuild && !sameBuild { // the earlier ones were misses, and lower the rate
+		s.Clean = 0
+	}
+	s.SameBuild = sameBuild
 	s.Misses++
 	s.Clean++
-	s.clean++
 	s.CleanOn = run.Server
+	if sameBuild {
+		s.Blocked = "the server and its settings are the same as when it showed, so clean repeats prove no fix"
+	} else {
+		s.clean++
+	}
 }
 
 // addTry makes a shrunk run the example, with the rate of its fresh tries.
@@ -240,7 +251,9 @@ func (r Row) cleanRepeats() (clean, needed int) {
 		if s.Needed() == 0 {
 			return 0, 0
 		}
-		clean += min(s.Clean, s.Needed())
+		if !s.SameBuild {
+			clean += min(s.Clean, s.Needed())
+		}
 		needed += s.Needed()
 	}
 	return clean, needed

@@ -13,6 +13,7 @@
 //     are. Those tickets never apply to it again. The exception is a release that a claim says lacks the fix.
 //  3. A row is [Closed] only if each source has a rate, measured by fresh tries, and enough clean repeats since the
 //     night of its last hit to outweigh that rate. The chance that this is luck is at most 5 % over all its nights.
+//     Repeats on a server that is known to be the one of that hit close nothing.
 //  4. The findings of a row have one target and one checker, and the same ticket speaks for all of them.
 package tracking
 

@@ -33,6 +33,8 @@ type Run struct {
 	Started time.Time
 	// Server is the target with its version. Deployment adds the options that change it, and is empty if not known.
 	Server, Deployment string
+	// Build is equal for runs whose servers have the same code and settings. It is empty if that cannot be known.
+	Build string
 	// Violations are the unexpected ones, accepted or not.
 	Violations []Violation
 	// Unacceptable says that no ticket can let it pass, as when its test case forbids a signature.

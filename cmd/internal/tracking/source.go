@@ -26,9 +26,10 @@ type Source struct {
 	// Job and Class name its series and its test case. Without a Job, any job of its target takes it over.
 	Job   string `json:"job"`
 	Class string `json:"class"`
-	// Server and Deployment are those of its last hit, and Signatures all that it has shown.
+	// Server, Deployment and Build are those of its last hit, and Signatures all that it has shown.
 	Server     string   `json:"server"`
 	Deployment string   `json:"deployment,omitempty"`
+	Build      string   `json:"build,omitempty"`
 	Signatures []string `json:"signatures"`
 	// Example is the run that is repeated. It may be the reproducer of another source, unless Apart says that such a
 	// reproducer has failed here.
@@ -47,6 +48,8 @@ type Source struct {
 	// Clean counts those of the Repeats that came after the night of its last hit. The last had the server CleanOn.
 	Clean   int    `json:"clean,omitempty"`
 	CleanOn string `json:"clean_on,omitempty"`
+	// SameBuild says that it had the Build that showed the row. Clean repeats then prove no fix, however many they are.
+	SameBuild bool `json:"same_build,omitempty"`
 	// Series numbers the current series of clean repeats. Each night in which an example shows the row begins one, and
 	// a new example continues the count. A hit of a planned run begins none: it only lengthens the way to a closing.
 	Series int `json:"series,omitempty"`
@@ -117,12 +120,15 @@ func (s Source) Needed() int {
 }
 
 // IsClean reports whether its clean repeats rule out the row.
-func (s Source) IsClean() bool { return s.RepeatHits > 0 && s.Clean >= s.Needed() }
+func (s Source) IsClean() bool { return s.HasEnoughRepeats() && !s.SameBuild }
+
+// HasEnoughRepeats reports whether its clean repeats outweigh its rate.
+func (s Source) HasEnoughRepeats() bool { return s.RepeatHits > 0 && s.Clean >= s.Needed() }
 
 // isQuiet reports whether it has long had no hit, and repeats cannot rule out the row.
 func (s Source) isQuiet() bool {
-	hasNoReproducer := s.RepeatHits == 0 || s.Unusable
-	return s.Untested >= QuietNights || hasNoReproducer && s.Quiet >= QuietNights
+	cannotTell := s.RepeatHits == 0 || s.Unusable || s.SameBuild && s.HasEnoughRepeats()
+	return s.Untested >= QuietNights || cannotTell && s.Quiet >= QuietNights
 }
 
 // place names its job and its test case.
