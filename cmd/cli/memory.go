@@ -195,7 +195,7 @@ func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run rep
 	}
 
 	run.Reproducer = reproducer.Reproducer{Finding: e.Signature, Schedule: stored.Schedule}.With(a.changed(options))
-	run.Reproducer.FindSecrets(p.Test.About.Drawn)
+	run.Reproducer.NoteOrigins(p.Test.About.Drawn)
 	run.Pin = slices.DeleteFunc(slices.Clone(tonight), func(arg string) bool {
 		return !strings.HasPrefix(arg, "--check-") && !strings.HasPrefix(arg, "--"+spec.PinFlag+"=")
 	})

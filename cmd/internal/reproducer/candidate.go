@@ -228,10 +228,10 @@ func (r round) within(size int) round {
 // have another cause.
 var essential = runflag.With(runflag.Program | runflag.Load | runflag.Faults | runflag.Essential)
 
-// fewerSettings returns the candidate without all its unusual settings, and without each one.
-func (c candidate) fewerSettings() (all []reduction) {
+// fewerSettings returns the candidate without all its unusual settings, and without each one. The given ones stay.
+func (c candidate) fewerSettings(given []string) (all []reduction) {
 	plain := c
-	for _, flag := range slices.Sorted(maps.Keys(c.flags.without(essential...))) {
+	for _, flag := range slices.Sorted(maps.Keys(c.flags.without(essential...).without(given...))) {
 		plain = plain.withSetting(flag, nil)
 		parts := c.flags.parts(flag)
 		for i, part := range parts {

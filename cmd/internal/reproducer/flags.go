@@ -121,7 +121,7 @@ func (f Flags) Common(name string, other Flags) Flags {
 	return f.withParts(name, slices.DeleteFunc(f.parts(name), absent))
 }
 
-// Optional returns the workloads, and the settings that a [Shrinker] removes unless the finding needs them. Each has
+// Optional returns the workloads, and the settings that a [Shrinker] may remove unless the finding needs them. Each has
 // the form "--flag=part".
 func (f Flags) Optional() (all []string) {
 	for workload := range strings.FieldsSeq(strings.ReplaceAll(f["workload"], ",", " ")) {

@@ -30,7 +30,7 @@ func (s *shrinking) reductions() (all []reduction) {
 		name := "the workload " + fewer.removed
 		all = append(all, reduction{s.withWorkloads(c, strings.Join(fewer.rest, ",")), name, name})
 	}
-	return slices.Concat(all, c.fewerNodes(), c.fewerSettings())
+	return slices.Concat(all, c.fewerNodes(), c.fewerSettings(s.base.given))
 }
 
 // fewSteps can be removed one by one.

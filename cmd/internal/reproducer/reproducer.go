@@ -64,6 +64,8 @@ type Reproducer struct {
 
 	// secrets has the placeholders of the values that are never written.
 	secrets map[string]string
+	// given names the settings of the server that its user has chosen. Shrinking keeps them.
+	given []string
 	// path is the file that was read, and wrap adds the position of one of its fields to an error.
 	path string
 	wrap func(field string, err error) error
@@ -176,6 +178,15 @@ func (r Reproducer) encode() ([]byte, error) {
 	text := bytes.NewBufferString("# Run this with: sunder repeat FILE\n")
 	err := yaml.NewEncoder(text, yaml.WithComment(comments), yaml.IndentSequence(true)).Encode(r)
 	return text.Bytes(), err
+}
+
+// NoteOrigins notes which settings come from the user: all but the random ones. Only the user's may be secret, and
+// without one of them, a try might test a server that the user does not run.
+func (r *Reproducer) NoteOrigins(random []string) {
+	r.FindSecrets(random)
+	r.given = slices.DeleteFunc(slices.Sorted(maps.Keys(r.Flags.without(random...))), func(flag string) bool {
+		return !runflag.Has(flag, runflag.Server)
+	})
 }
 
 // fields returns the settings that are not among the flags.

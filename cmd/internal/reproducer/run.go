@@ -159,7 +159,7 @@ func (r *Run) Seeded(flags Flags) Reproducer {
 	}
 
 	seeded := Reproducer{About: foreign.Clip(r.about, maxAbout), Finding: r.finding.Signature}.With(flags)
-	seeded.FindSecrets(r.Test.Drawn)
+	seeded.NoteOrigins(r.Test.Drawn)
 	if r.Test.RaceDetector || strings.Contains(r.Test.Target, "+race") {
 		seeded.Needs = []string{string(checking.RaceDetector)}
 	}

@@ -294,6 +294,36 @@ func TestShrinkKeepsWhatIsNecessary(t *testing.T) {
 	require.Empty(t, r.Untried)
 }
 
+func TestShrinkKeepsTheServerSettingsThatTheUserGave(t *testing.T) {
+	settings := Flags{"target-flag": "sync=true", "server-config": "prod.yaml", "tls": "true", "speed": "2"}
+	for name, tt := range map[string]struct {
+		random []string
+		want   Flags
+	}{
+		"all are given":   {nil, settings},
+		"some are random": {[]string{"speed", "tls"}, Flags{"target-flag": "sync=true", "server-config": "prod.yaml"}},
+		"pairs are random": {
+			[]string{"target-flag"}, Flags{"server-config": "prod.yaml", "tls": "true", "speed": "2"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := Shrinker{Budget: time.Hour, Tries: DefaultTries, Need: DefaultNeed}
+			s.Runner = &standIn{dir: t.TempDir(), end: func(_ context.Context, flags Flags, _ []string) child.Ended {
+				require.Subset(t, flags, tt.want, "no try lacks them")
+				return invalid(finding)
+			}}
+			run := &Run{finding: checking.Finding{Signature: finding}}
+			run.Test.Drawn = tt.random
+			seeded := run.Seeded(settings.with("nemesis", "none").with("no-tap", "true"))
+
+			r, err := s.Shrink(t.Context(), seeded, run)
+			require.NoError(t, err)
+			require.Equal(t, tt.want, r.Flags.without("time-limit"))
+			require.Empty(t, r.Untried)
+		})
+	}
+}
+
 func TestShrinkSaysWhatATryLacks(t *testing.T) {
 	var said strings.Builder
 	s := Shrinker{Budget: DefaultBudget, Tries: DefaultTries, Need: DefaultNeed}

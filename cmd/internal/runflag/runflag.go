@@ -16,7 +16,8 @@ import (
 // A Meaning is a set of properties of a flag.
 type Meaning uint
 
-// The properties. Shrinking keeps the flags that are Program, Load, Faults or Essential, and may remove any other.
+// The properties. Shrinking keeps the flags that are Program, Load, Faults or Essential, and the Server flags that the
+// user gave. It may remove any other.
 const (
 	// Server changes the system under test. Runs that differ in it cannot stand in for each other.
 	Server Meaning = 1 << iota
