@@ -285,6 +285,22 @@ func TestATicketCoversOnlyWhatItLists(t *testing.T) {
 	}
 }
 
+func TestATicketPassesNoTestCaseThatFailedFast(t *testing.T) {
+	cutShort := recordtest.Run{Signatures: bugA.Signatures, Reason: checking.StoppedAtFinding, FailedFast: true}
+	n := newNightly(t)
+	require.Equal(t, reports.Failed, n.night(cutShort).Worst())
+
+	n.tickets = []tracking.Ticket{ticket("log/a")}
+	require.Equal(t, reports.Unknown, n.merge(n.out).Worst(), "the ticket may come only with the merge")
+	result := n.night(cutShort)
+	require.Equal(t, "unknown; accepted log/a 2/2", morning(result))
+	require.Contains(t, result.Outcomes[0].Why, "run without fail-fast")
+	require.NotContains(t, n.page(), green)
+
+	n.repeat = &cutShort
+	require.Equal(t, reports.Passed, n.night(valid).Worst(), "a repeat is meant to end at its hit")
+}
+
 func TestTicketsDivideARow(t *testing.T) {
 	n := newNightly(t)
 	n.night(bugAB, shows("wire/x"))

@@ -31,9 +31,9 @@ func (b *Background) migrate() {
 	b.Accepted = nil
 }
 
-// apply returns the end of a run as it counts. If all its violations are accepted, that is the end which it has
+// apply returns the end of an attempt as it counts. If all its violations are accepted, that is the end which it has
 // without them, except that a checker may have stopped at one. The violations remain, so the run stays invalid.
-func (b Background) apply(e End) End {
+func (b Background) apply(a Attempt, e End) End {
 	counts := func(v Violation) bool { return b.Reason(e.Server, v) == "" }
 	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {
 		return e
@@ -42,15 +42,23 @@ func (b Background) apply(e End) End {
 	rest := *e.Excused
 	e.accepted = true
 	missedOnlyThese := rest.Reason == checking.BugMissed // a planted bug
-	if rest.Status == reports.Passed || rest.Reason == checking.StoppedAtFinding || missedOnlyThese {
+	forgiven := rest.Status == reports.Passed || rest.Reason == checking.StoppedAtFinding || missedOnlyThese
+	failedFast := slices.ContainsFunc(e.Violations, func(v Violation) bool { return v.Had != nil && v.Had.FailedFast })
+	isTry := a.Role != OfCase && len(a.Sought) > 0 // it is meant to end at its hit
+	switch {
+	case !forgiven:
+		e.Status = rest.Status
+		e.Reason = rest.Reason
+		e.Exits = rest.Exits
+		e.Why = "Apart from its accepted violations: " + rest.Why
+	case failedFast && !isTry:
+		e.Status = reports.Unknown
+		e.Reason = checking.StoppedAtFinding
+		e.Why = "An accepted violation ended the load early, so the rest was not tested. Remedy: run without fail-fast"
+	default:
 		e.Status = reports.Passed
 		e.Why = "Invalid, but accepted: " + e.Why
-		return e
 	}
-	e.Status = rest.Status
-	e.Reason = rest.Reason
-	e.Exits = rest.Exits
-	e.Why = "Apart from its accepted violations: " + rest.Why
 	return e
 }
 
@@ -62,7 +70,7 @@ func (b Background) applyTo(j Job) Job {
 	j.Attempts = slices.Clone(j.Attempts)
 	for i, a := range j.Attempts {
 		if a.Role == OfCase && a.End != nil {
-			j.Attempts[i].End = new(b.apply(*a.End))
+			j.Attempts[i].End = new(b.apply(a, *a.End))
 		}
 	}
 	return j

@@ -104,7 +104,7 @@ func (p *progress) runAll(ctx context.Context, cases []reports.Outcome, missing 
 func (p *progress) runOne(ctx context.Context, i int, o reports.Outcome) {
 	a, err := p.attempt(ctx, i)
 	if a.End != nil {
-		a.End = new(p.dir.record.Background.apply(*a.End))
+		a.End = new(p.dir.record.Background.apply(a, *a.End))
 		o = a.outcome(o)
 	}
 	p.publish()

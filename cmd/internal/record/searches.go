@@ -112,7 +112,7 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 				continue
 			}
 			if a.Role != OfCase && a.Role != Unplanned {
-				a.End = new(s.accepted.apply(a.End.Without(s.inBase)))
+				a.End = new(s.accepted.apply(a, a.End.Without(s.inBase)))
 				s.addAttempt(a, &tally)
 			}
 			s.tonight.add(s, j, a)

@@ -42,6 +42,8 @@ type Run struct {
 	Episodes int
 	// CannotStart ends it before it writes anything, and Dies after it has written its history.
 	CannotStart, Dies bool
+	// FailedFast says that its violation ended the load.
+	FailedFast bool
 }
 
 // Tolerated is the signature of a known bug.
@@ -186,7 +188,7 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 		s.Complete = []string{"log"}
 	}
 
-	s.Had = &reports.Conditions{Load: time.Minute, Faults: map[string]time.Duration{}}
+	s.Had = &reports.Conditions{Load: time.Minute, Faults: map[string]time.Duration{}, FailedFast: r.FailedFast}
 	for _, family := range r.Faults {
 		s.Had.Faults[family] = 0
 	}
