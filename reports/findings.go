@@ -33,7 +33,8 @@ type SuiteFinding struct {
 	// State is "new", "returned", "ongoing", "accepted", "no longer reproduced", "not seen", "fixed" or "obsolete".
 	// Without --memory, "found" replaces "new".
 	State FindingState `json:"state"`
-	// Changed says that this night has opened, closed or settled its row, or has found it "not seen".
+	// Changed says that this night has opened, closed or settled its row, has found it "not seen", or has seen it in a
+	// further test case.
 	Changed bool `json:"changed,omitempty"`
 	// With is the signature of the first finding of its row, if that is another one. They may have one cause.
 	With string `json:"with,omitempty"`

@@ -301,6 +301,16 @@ func TestATicketPassesNoTestCaseThatFailedFast(t *testing.T) {
 	require.Equal(t, reports.Passed, n.night(valid).Worst(), "a repeat is meant to end at its hit")
 }
 
+func TestAFurtherTestCaseOfARowIsNews(t *testing.T) {
+	n := newNightly(t)
+	n.classes = []string{"registers", "regression"}
+	n.tickets = []tracking.Ticket{ticket("log/a")}
+	n.night(bugA, valid)
+	require.False(t, n.night(bugA, valid).Findings[0].Changed)
+	require.True(t, n.night(bugA, bugA).Findings[0].Changed)
+	require.False(t, n.night(bugA, bugA).Findings[0].Changed)
+}
+
 func TestTicketsDivideARow(t *testing.T) {
 	n := newNightly(t)
 	n.night(bugAB, shows("wire/x"))

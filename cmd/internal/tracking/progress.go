@@ -17,6 +17,7 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 		run := &n.Runs[i]
 		if s, _ := r.sourceOf(run); s == nil && fresh[run] {
 			r.Sources = append(r.Sources, Source{ID: run.ID, Job: run.Job, Class: run.Class, Example: r.exampleIn(run)})
+			r.Changed = true // it may be another bug, which the row's ticket would hide
 		}
 	}
 	for i := range r.Sources {

@@ -110,8 +110,8 @@ type Row struct {
 	// NightsLeft estimates the nights until it closes.
 	NightsLeft int
 
-	// Changed says that tonight has news of it: another state, unless that is ongoing after new or returned, or a hit
-	// of a killed night. OtherJobs says that only other jobs than tonight's look for it.
+	// Changed says that tonight has news of it: another state, unless that is ongoing after new or returned, a further
+	// source, or a hit of a killed night. OtherJobs says that only other jobs than tonight's look for it.
 	Changed, OtherJobs bool
 }
 
