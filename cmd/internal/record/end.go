@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
-	"github.com/sunder-dev/sunder/cmd/internal/tracking"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -237,7 +237,7 @@ func (e *End) noteOptions(dir string, s reports.Summary) {
 
 	e.Deployment = strings.TrimSpace(s.Target + " " + s.Variant)
 	for _, flag := range runflag.With(runflag.Path) {
-		isBuiltIn := flag == "target" && tracking.TargetOf(options[flag]) == tracking.TargetOf(s.Target)
+		isBuiltIn := flag == "target" && !targetset.IsFile(options[flag])
 		isServerFile := runflag.Has(flag, runflag.Server) && options[flag] != "" && !isBuiltIn
 		if path, err := filepath.Abs(options[flag]); err == nil && isServerFile {
 			e.Deployment += " " + strings.TrimSuffix(path, "+race") // the detector changes no setting
