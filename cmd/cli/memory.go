@@ -280,7 +280,7 @@ func (f *suiteFlags) repeatFindings(
 	r := f.nights.repeater(f.progress(cmd), share, left)
 	r.Shrinker = f.shrinker()
 	r.Plan = func(target string, s tracking.Source, dir string) (run repeats.Run, err error) {
-		class, err := f.classFor(target, cmp.Or(s.StandIn, s.Class), all)
+		class, err := f.classFor(target, s, all)
 		if err != nil {
 			return run, err
 		}
@@ -295,25 +295,27 @@ func (f *suiteFlags) repeatFindings(
 	return r.Run(cmd.Context(), d)
 }
 
-// classFor returns the class of the test cases that repeat a finding: the one that found it or, if the suite has
-// changed since, the most similar one with the same target.
-func (f *suiteFlags) classFor(target, class string, all []suite.Cell) (best string, err error) {
+// classFor returns the class of the test cases that repeat a source: its own or, if the suite has changed since, the
+// most similar one with the same target. Those with the source's server come first, because another may lack the bug.
+func (f *suiteFlags) classFor(target string, s tracking.Source, all []suite.Cell) (best string, err error) {
+	const otherServer = 1000 // outweighs any name
+	class := cmp.Or(s.StandIn, s.Class)
 	words := func(class string) []string {
 		return strings.FieldsFunc(class, func(r rune) bool { return strings.ContainsRune("/ @.", r) })
 	}
 	wanted := words(class)
-	targets := map[string]string{} // a target file has a name of its own
+	servers := map[string]string{} // a target file has a name of its own
 	least := math.MaxInt
 	for _, c := range all {
 		c = f.override(c)
-		if _, known := targets[c.Target]; !known {
+		if _, known := servers[c.Target]; !known {
 			test, ok := f.describe(c.Args())
 			if !ok { // it may be the target
 				err = fmt.Errorf("%s cannot be run", c.Name())
 			}
-			targets[c.Target] = tracking.TargetOf(test.About.Target)
+			servers[c.Target] = test.About.Target
 		}
-		if targets[c.Target] != target {
+		if tracking.TargetOf(servers[c.Target]) != target {
 			continue
 		}
 		if c.Class() == class {
@@ -321,6 +323,12 @@ func (f *suiteFlags) classFor(target, class string, all []suite.Cell) (best stri
 		}
 
 		distance := 0
+		file, _ := targetset.SplitFile(c.Target)
+		file, _ = filepath.Abs(file) // as in a deployment; without a working directory, the name decides
+		isOtherFile := f.targets().IsFile(c.Target) && !strings.Contains(s.Deployment, file)
+		if servers[c.Target] != s.Server || isOtherFile {
+			distance = otherServer
+		}
 		for _, word := range words(c.Class()) {
 			if slices.Contains(wanted, word) {
 				distance--

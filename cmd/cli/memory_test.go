@@ -95,12 +95,33 @@ func TestAFindingIsRepeatedByTheMostSimilarTestCase(t *testing.T) {
 	f := suiteFlags{app: app{Catalogue: Default()}}
 	s, err := f.readSuite(writeFile(t, "s.yaml", "runs: [{target: [raft, etcd@v3.5.35, etcd@v3.6.16], nemesis: [pause, kill]}]"))
 	require.NoError(t, err)
-	class, err := f.classFor("etcd", "etcd@v3.6.15/auto/register/kill", s.Cells)
+	class, err := f.classFor("etcd", tracking.Source{Class: "etcd@v3.6.15/auto/register/kill"}, s.Cells)
 	require.NoError(t, err)
 	require.Equal(t, "etcd@v3.6.16/auto/register/kill", class)
 
-	_, err = f.classFor("consul", class, s.Cells)
+	_, err = f.classFor("consul", tracking.Source{Class: class}, s.Cells)
 	require.ErrorIs(t, err, repeats.ErrNoTarget)
+}
+
+func TestAFindingIsRepeatedOnItsOwnServer(t *testing.T) {
+	store := "name: store\n" + string(storedBytes(t, nightsData, "store.yaml"))
+	v1, v2 := writeFile(t, "store@v1.yaml", store), writeFile(t, "store@v2.yaml", store)
+	for name, tt := range map[string]struct{ added, own, server, deployment string }{
+		"releases":     {"etcd@v3.7.5", "etcd@v3.6.16", "etcd@v3.6.16", "etcd@v3.6.16"},
+		"target files": {v2, v1, "store", "store " + v1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := suiteFlags{app: app{Catalogue: Default()}}
+			text := fmt.Sprintf("runs: [{name: a, nemesis: none, target: [%q, %q]}]", tt.added, tt.own)
+			s, err := f.readSuite(writeFile(t, "s.yaml", text))
+			require.NoError(t, err)
+
+			source := tracking.Source{Class: "a", Server: tt.server, Deployment: tt.deployment}
+			class, err := f.classFor(tracking.TargetOf(tt.server), source, s.Cells)
+			require.NoError(t, err)
+			require.Equal(t, "a/"+tt.own, class)
+		})
+	}
 }
 
 func TestBadFlagsOfTheMemory(t *testing.T) {
