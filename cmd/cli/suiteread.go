@@ -29,11 +29,13 @@ func (f *suiteFlags) readSuite(name string) (*suite.Suite, error) {
 	if err != nil {
 		return nil, err
 	}
+	title := strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+	f.only = strings.TrimPrefix(f.only, title+": ") // as in the JUnit file of a merge
 	s, err := suite.Parse(file, text, f.rules())
 	if err != nil {
 		return nil, err
 	}
-	s.Name = strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
+	s.Name = title
 	return s, nil
 }
 
@@ -109,11 +111,17 @@ func (f *suiteFlags) seedOffset(c suite.Cell) uint64 {
 	return f.seed
 }
 
+// idOf returns the name that a test case had before [suiteFlags.override] added --seed. JUnit shows that name.
+func (f *suiteFlags) idOf(c suite.Cell) string {
+	c.Seed -= f.seedOffset(c)
+	return c.Name()
+}
+
 // selector returns the condition of --only, which is a name, with or without its seed, or a regular expression.
 func (f *suiteFlags) selector() func(suite.Cell) bool {
 	only, err := regexp.Compile(f.only)
 	return func(c suite.Cell) bool {
-		named := f.only == c.Name() || f.only == c.Class()
+		named := f.only == c.Name() || f.only == f.idOf(c) || f.only == c.Class()
 		matches := err == nil && only.MatchString(c.Name())
 		return named || matches
 	}
@@ -122,8 +130,11 @@ func (f *suiteFlags) selector() func(suite.Cell) bool {
 // choose returns the test cases that the flags select. Those that the flags make equal run once.
 func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
 	selected := f.selector()
-	if slices.ContainsFunc(all, func(c suite.Cell) bool { return f.override(c).Name() == f.only }) {
-		selected = func(c suite.Cell) bool { return c.Name() == f.only } // "seed 1" does not mean "seed 10"
+	for _, nameOf := range []func(suite.Cell) string{suite.Cell.Name, f.idOf} {
+		if slices.ContainsFunc(all, func(c suite.Cell) bool { return nameOf(f.override(c)) == f.only }) {
+			selected = func(c suite.Cell) bool { return nameOf(c) == f.only } // "seed 1" does not mean "seed 10"
+			break
+		}
 	}
 
 	seen := map[string]bool{}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -79,4 +80,21 @@ func TestAnExpectationIsValidatedWithTheSeedOfItsRun(t *testing.T) {
 		require.Equal(t, hasChecker, err == nil, "seed %d: %v", seed, err)
 	}
 	require.Len(t, seen, 2)
+}
+
+func TestOnlyTakesTheNameThatJUnitShows(t *testing.T) {
+	path := writeFile(t, "nightly.yaml", "runs: [{name: default, seed: [1, 2, 10]}]")
+	for _, tt := range []struct{ name, seed, only, want string }{
+		{"the terminal's name", "100", "default seed 102", "default seed 102"},
+		{"JUnit's name", "100", "default seed 2", "default seed 102"},
+		{"a name that begins others", "100", "default seed 1", "default seed 101"},
+		{"the name in a merge", "100", "nightly: default seed 1", "default seed 101"},
+		{"the terminal's name comes first", "1", "default seed 2", "default seed 2"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, stdout, stderr := typed(t, "suite", path, "--list", "--seed", tt.seed, "--only", tt.only)
+			require.Equal(t, child.Valid, code, stderr)
+			require.Equal(t, "valid    "+tt.want+"\n", stdout)
+		})
+	}
 }

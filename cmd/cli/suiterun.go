@@ -33,11 +33,9 @@ func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.Cell) 
 		p.Shards = n
 	}
 	for _, c := range s.Cells {
-		inFile := c
-		inFile.Seed -= f.seedOffset(c)
 		p.Cases = append(p.Cases, reports.Outcome{
 			Name: c.Name(), Suite: s.Name, Class: c.Class(), Expect: string(c.Expect), Command: child.CommandLine(c.Args()),
-			ID: inFile.Name(), Entry: c.Entry,
+			ID: f.idOf(c), Entry: c.Entry,
 		})
 	}
 
