@@ -66,9 +66,10 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		Findings:  printable(findingLines(s)),
 		Warnings:  printable(strings.Join(s.Warnings, "\n")),
 	}
-	for _, o := range s.Outcomes {
+	names := junitNames(s.Outcomes)
+	for i, o := range s.Outcomes {
 		c := junitCase{
-			Name:  printable(cmp.Or(o.ID, o.Name)),
+			Name:  printable(names[i]),
 			Class: strings.ReplaceAll(printable(o.Class), ".", "_"), // Jenkins takes a dot for the end of a package
 			Time:  junitTime(o.Took),
 			Out:   printable("run it again: " + o.Command),
@@ -111,6 +112,32 @@ func JUnit(w io.Writer, s reports.Suite) error {
 	}
 	_, err := io.WriteString(w, "\n")
 	return err
+}
+
+// junitNames returns the name of each outcome, which is unique in its class: a CI system may show only one of two test
+// cases with the same name. In a merge, a name that several suites have begins with the suite's, and a name that is
+// still taken gets a number.
+func junitNames(outcomes []reports.Outcome) (names []string) {
+	type key struct{ class, name string }
+	suites := map[key][]string{}
+	for _, o := range outcomes {
+		k := key{o.Class, cmp.Or(o.ID, o.Name)}
+		suites[k] = append(suites[k], o.Suite)
+	}
+
+	taken := map[key]int{}
+	for _, o := range outcomes {
+		k := key{o.Class, cmp.Or(o.ID, o.Name)}
+		if o.Suite != "" && slices.ContainsFunc(suites[k], func(other string) bool { return other != o.Suite }) {
+			k.name = o.Suite + ": " + k.name
+		}
+		taken[k]++
+		if taken[k] > 1 {
+			k.name += fmt.Sprintf(" (%d)", taken[k])
+		}
+		names = append(names, k.name)
+	}
+	return names
 }
 
 // findingLines lists the findings of a suite, also those that no test case has shown tonight, and its known bugs.
