@@ -2,6 +2,7 @@ package checking
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -30,6 +31,8 @@ type Timeline struct {
 	// Engine is the algorithm that found the violation. Confirmed reports that porcupine also rejects Ops.
 	Engine    string `json:"engine,omitempty"`
 	Confirmed bool   `json:"confirmed,omitempty"`
+	// Initial is the value that the checker assumed before the first operation, as in [Options].
+	Initial json.RawMessage `json:"initial,omitempty"`
 	// ByVersion reports that the values alone are linearizable, but contradict the versions that the target returned.
 	ByVersion bool `json:"by_version,omitempty"`
 	// Left counts the operations that are omitted because there was no time to minimize the proof.

@@ -259,6 +259,7 @@ func (l linear) explain(
 		v := newRegisterViolation(h, k, proof, newTimeline(ctx, h, k, d, proof))
 		v.line.Confirmed = judged == porcupine.Illegal
 		v = l.clarify(ctx, w, v, d, limits)
+		v.line.Initial = l.Initial
 		line, finding := v.line, v.finding()
 		repeated := slices.ContainsFunc(r.Findings, func(f checking.Finding) bool {
 			return f.Anomaly.Name == finding.Anomaly.Name

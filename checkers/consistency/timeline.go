@@ -30,18 +30,7 @@ func newTimeline(
 		ByVersion: d.ByVersion}
 	for _, o := range p.Ops {
 		whole := h.Op(int(o.ID))
-		text := prose.Quote(prose.Operation(whole))
-		switch {
-		case whole.Call.F != "cas":
-		case o.Action == register.Write:
-			text += " (as a write)" // its comparison is irrelevant to the proof
-		case o.Action == register.Read && whole.Return.Kind == history.OK:
-			text += " (as a read)"
-		}
-		if !d.ByValue && o.Version != 0 {
-			text += fmt.Sprintf(" at version %d", o.Version)
-		}
-		t.Ops = append(t.Ops, checking.NewTimelineOp(whole, text))
+		t.Ops = append(t.Ops, checking.NewTimelineOp(whole, describeWeakened(whole, o)))
 		t.Ops[len(t.Ops)-1].Culprit = o.ID == p.Last
 	}
 	slices.SortFunc(t.Ops, checking.ByIndex)
@@ -55,6 +44,22 @@ func newTimeline(
 		t.Ops = t.Ops[from : from+maxTimeline]
 	}
 	return t
+}
+
+// describeWeakened describes a recorded operation as a proof or a window uses it.
+func describeWeakened(whole history.Op, o register.Op) string {
+	text := prose.Quote(prose.Operation(whole))
+	switch {
+	case whole.Call.F != "cas":
+	case o.Action == register.Write:
+		text += " (as a write)" // its comparison is irrelevant to the proof
+	case o.Action == register.Read && whole.Return.Kind == history.OK:
+		text += " (as a read)"
+	}
+	if o.Version != 0 {
+		text += fmt.Sprintf(" at version %d", o.Version)
+	}
+	return text
 }
 
 // alternativesTimeout limits the time to search for legal alternatives. They help the reader, but are not evidence.

@@ -110,8 +110,13 @@ func (w *witness) judge(ctx context.Context, p register.Proof) porcupine.CheckRe
 	if len(p.Ops) > maxConfirmed {
 		return porcupine.Unknown
 	}
-	steps := make([]referee.Step[history.Value], len(p.Ops))
-	for i, o := range p.Ops {
+	return w.register.Search(ctx, w.weakened(p.Ops))
+}
+
+// weakened returns the recorded calls of a proof or a window.
+func (w *witness) weakened(ops []register.Op) []referee.Step[history.Value] {
+	steps := make([]referee.Step[history.Value], len(ops))
+	for i, o := range ops {
 		s := w.step(w.h.Call(int(o.ID)))
 		// A proof may weaken a recorded operation, but never change it otherwise.
 		if s.Action == referee.Swap && o.Action == register.Write {
@@ -128,5 +133,5 @@ func (w *witness) judge(ctx context.Context, p register.Proof) porcupine.CheckRe
 		}
 		steps[i] = s
 	}
-	return w.register.Search(ctx, steps)
+	return steps
 }

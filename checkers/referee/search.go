@@ -2,6 +2,8 @@ package referee
 
 import (
 	"context"
+	"html"
+	"io"
 	"math"
 	"math/big"
 
@@ -18,11 +20,80 @@ func (r *Register[V]) Search(ctx context.Context, steps []Step[V]) porcupine.Che
 
 // SearchWithin is like [Register.Search], but also gives up after it has reached the given number of states.
 func (r *Register[V]) SearchWithin(ctx context.Context, steps []Step[V], states int) porcupine.CheckResult {
+	model, calls := r.model(steps)
+	return within(ctx, states, model, func(limited porcupine.Model) porcupine.CheckResult {
+		return porcupine.CheckOperationsTimeout(limited, calls, 0)
+	})
+}
+
+// Label describes a step in porcupine's visualization.
+type Label struct {
+	Row           int    // from 0
+	Text, Tooltip string // plain text
+}
+
+// Visualize is like [Register.SearchWithin], but also writes porcupine's page to w, unless the result is Unknown. Each
+// step has a label, and text returns a value as plain text.
+func (r *Register[V]) Visualize(
+	ctx context.Context, w io.Writer, steps []Step[V], states int, labels []Label, text func(V) string,
+) (porcupine.CheckResult, error) {
+	model, calls := r.model(steps)
+
+	// The page shows operations as text, but states and metadata as HTML.
+	model.DescribeOperation = func(input, _ any) string { return labels[input.(int)].Text }
+	model.DescribeState = func(now any) string { return html.EscapeString(text(now.(progress[V]).value)) }
+	model.DescribeOperationMetadata = func(tooltip any) string { return html.EscapeString(tooltip.(string)) }
+	for i, label := range labels {
+		calls[i].ClientId = label.Row
+		calls[i].Metadata = label.Tooltip
+	}
+
+	var info porcupine.LinearizationInfo
+	result := within(ctx, states, model, func(limited porcupine.Model) (result porcupine.CheckResult) {
+		result, info = porcupine.CheckOperationsVerbose(limited, calls, 0)
+		return result
+	})
+	if result == porcupine.Unknown {
+		return result, nil
+	}
+	return result, porcupine.Visualize(model, info, w)
+}
+
+// within runs a search, and returns Unknown if ctx ends or the search reaches more than the given number of states.
+func within(
+	ctx context.Context, states int, model porcupine.Model, search func(porcupine.Model) porcupine.CheckResult,
+) porcupine.CheckResult {
 	exhausted := func() bool { return states < 0 || ctx.Err() != nil }
 	if exhausted() {
 		return porcupine.Unknown
 	}
 
+	limited := model
+	limited.Step = func(from, input, output any) (bool, any) {
+		if exhausted() {
+			return false, from // aborts the search; the result is discarded below
+		}
+		ok, after := model.Step(from, input, output)
+		if ok {
+			states--
+		}
+		return ok, after
+	}
+	result := search(limited)
+	if exhausted() {
+		return porcupine.Unknown
+	}
+	return result
+}
+
+// progress is the state of porcupine's model.
+type progress[V any] struct {
+	state[V]
+	placed *big.Int // a bit for each step, if any must wait for another
+}
+
+// model returns the register and the steps in porcupine's terms. The input of an operation is the index of its step.
+func (r *Register[V]) model(steps []Step[V]) (porcupine.Model, []porcupine.Operation) {
 	calls := make([]porcupine.Operation, len(steps))
 	previous := map[int]int{} // by step: the one before it of the same client
 	last := map[uint32]int{}
@@ -33,17 +104,10 @@ func (r *Register[V]) SearchWithin(ctx context.Context, steps []Step[V], states 
 		}
 		last[step.Client] = i
 	}
-	type progress struct {
-		state[V]
-		placed *big.Int // a bit for each step, if any must wait for another
-	}
-	model := porcupine.Model{
-		Init: func() any { return progress{state[V]{value: r.Initial}, new(big.Int)} },
+	return porcupine.Model{
+		Init: func() any { return progress[V]{state[V]{value: r.Initial}, new(big.Int)} },
 		Step: func(from, input, _ any) (bool, any) {
-			now, i := from.(progress), input.(int)
-			if exhausted() {
-				return false, now // aborts the search; the result is discarded below
-			}
+			now, i := from.(progress[V]), input.(int)
 			if before, waits := previous[i]; waits && now.placed.Bit(before) == 0 {
 				return false, now
 			}
@@ -52,22 +116,13 @@ func (r *Register[V]) SearchWithin(ctx context.Context, steps []Step[V], states 
 			}
 			after, ok := r.after(now.state, &steps[i])
 			if !ok && steps[i].Action == Swap && steps[i].Return == Never {
-				states--
 				return true, now
 			}
-			if ok {
-				states--
-			}
-			return ok, progress{after, now.placed}
+			return ok, progress[V]{after, now.placed}
 		},
 		Equal: func(a, b any) bool { // porcupine itself compares the sets of placed steps
-			x, y := a.(progress), b.(progress)
+			x, y := a.(progress[V]), b.(progress[V])
 			return x.version == y.version && x.exact == y.exact && r.Same(x.value, y.value)
 		},
-	}
-	result := porcupine.CheckOperationsTimeout(model, calls, 0)
-	if exhausted() {
-		return porcupine.Unknown
-	}
-	return result
+	}, calls
 }

@@ -73,9 +73,8 @@ The report directory of one of etcd's robustness tests is read as well.`,
 				return cmdline.Usage(cmd, err)
 			}
 			o := check.Options(cmd.ErrOrStderr())
-			o.Initial = json.RawMessage(initial)
-			if initial != "" && !json.Valid(o.Initial) {
-				return cmdline.Usage(cmd, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", initial))
+			if o.Initial, err = parseInitial(initial); err != nil {
+				return cmdline.Usage(cmd, err)
 			}
 			results, err := a.recheck(cmd, h, only, o, &check)
 			if err != nil {
@@ -98,6 +97,13 @@ The report directory of one of etcd's robustness tests is read as well.`,
 	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all checkers, evidence and timings")
 	check.Add(cmd.Flags())
 	return cmd
+}
+
+func parseInitial(text string) (json.RawMessage, error) {
+	if text != "" && !json.Valid([]byte(text)) {
+		return nil, fmt.Errorf("--initial must be a JSON value such as 0 or '\"a\"', got %s", text)
+	}
+	return json.RawMessage(text), nil
 }
 
 func newReportCommand(a app) *cobra.Command {

@@ -2,11 +2,15 @@ package cli
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/consistency"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -16,21 +20,32 @@ import (
 )
 
 func newExportCommand() *cobra.Command {
-	var key, out, workload string
+	var key, out, workload, format, initial string
 	cmd := &cobra.Command{
 		Use:   "export DIR|FILE",
-		Short: "Convert a history to Jepsen's EDN, for Knossos or elle-cli",
+		Short: "Convert a history to Jepsen's EDN, or to Porcupine's visualization",
 		Long: `Write the client operations of a history in Jepsen's format (EDN, one map per
 line), so that another checker can check them. Deletes become writes of nil.
 
 For registers and sets, elle-cli needs --key, because it treats the whole file
 as one object. Without --key, a history with several keys has [key value] pairs,
 which only sunder and checkers built on jepsen.independent understand.
-Transactions need no --key.`,
+Transactions need no --key.
+
+With --format porcupine, write Porcupine's visualization of one register as an
+HTML page. Without --key, it shows the first key that is not linearizable. A
+long history is cut to a window, and the page says what was left out.`,
 		Example: `  sunder export runs/latest --key r1.0 -o history.edn
-  elle-cli --model cas-register history.edn`,
+  elle-cli --model cas-register history.edn
+  sunder export runs/latest --format porcupine -o key.html`,
 		Args: cmdline.Arguments(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case format != "edn" && format != "porcupine":
+				return cmdline.Usage(cmd, fmt.Errorf("--format must be edn or porcupine, got %q", format))
+			case format == "edn" && initial != "":
+				return cmdline.Usage(cmd, errors.New("--initial needs --format porcupine"))
+			}
 			h, _, err := input.Open(args[0], input.Auto, cmd.ErrOrStderr())
 			if err != nil {
 				return cmdline.Usage(cmd, err)
@@ -38,35 +53,61 @@ Transactions need no --key.`,
 			if h, err = input.ViewOf(h, workload); err != nil {
 				return cmdline.Usage(cmd, err)
 			}
-			if t, _ := h.Test(); len(h.ByWorkload()) > 1 && !cmd.Flags().Changed("key") {
-				return cmdline.Usage(cmd, fmt.Errorf("the run has several workloads, %q: choose one with --workload", t.Workload))
-			}
 			var only *string
 			if cmd.Flags().Changed("key") {
 				only = &key
-			} else if keys := keysOf(h); len(keys) > 1 {
-				fmt.Fprintf(cmd.ErrOrStderr(), "note: the history has %d keys, so values are written as [key value], "+
-					"which elle-cli misreads; for elle-cli, export one key at a time, as with --key %s\n", len(keys),
-					console.EscapeLine(child.Quote(keys[0])))
+			}
+
+			write := func(w io.Writer) error { return writeEDN(cmd, w, h, only) }
+			if format == "porcupine" {
+				write = func(w io.Writer) error { return writePorcupine(cmd, w, h, only, initial) }
 			}
 			if out == "" {
-				if err := jepsen.WriteEDN(cmd.OutOrStdout(), h, only); err != nil {
-					return cmdline.Usage(cmd, err)
+				if err := write(cmd.OutOrStdout()); err != nil {
+					return usageUnlessInterrupted(cmd, err)
 				}
 				return nil
 			}
 			// Convert in memory first, so that a failure leaves an existing file untouched.
-			var edn bytes.Buffer
-			if err := jepsen.WriteEDN(&edn, h, only); err != nil {
-				return cmdline.Usage(cmd, err)
+			var converted bytes.Buffer
+			if err := write(&converted); err != nil {
+				return usageUnlessInterrupted(cmd, err)
 			}
-			return os.WriteFile(out, edn.Bytes(), 0o644)
+			return os.WriteFile(out, converted.Bytes(), 0o644)
 		},
 	}
+	cmd.Flags().StringVar(&format, "format", "edn", "format to write: edn, or porcupine for an HTML page")
+	cmd.Flags().StringVar(&initial, "initial", "", "initial value of the register for Porcupine, as JSON (default null)")
 	cmd.Flags().StringVar(&key, "key", "", "export only this key")
 	cmd.Flags().StringVar(&workload, "workload", "", "export only this workload of a run that has several")
 	cmd.Flags().StringVarP(&out, "out", "o", "", "file to write (default standard output)")
 	return cmd
+}
+
+func writeEDN(cmd *cobra.Command, w io.Writer, h *history.History, only *string) error {
+	if t, _ := h.Test(); len(h.ByWorkload()) > 1 && only == nil {
+		return fmt.Errorf("the run has several workloads, %q: choose one with --workload", t.Workload)
+	}
+	if keys := keysOf(h); len(keys) > 1 && only == nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: the history has %d keys, so values are written as [key value], "+
+			"which elle-cli misreads; for elle-cli, export one key at a time, as with --key %s\n", len(keys),
+			console.EscapeLine(child.Quote(keys[0])))
+	}
+	return jepsen.WriteEDN(w, h, only)
+}
+
+func writePorcupine(cmd *cobra.Command, w io.Writer, h *history.History, key *string, initial string) error {
+	value, err := parseInitial(initial)
+	if err != nil {
+		return err
+	}
+	page, note, err := consistency.Visualize(cmd.Context(), h, key, checking.Options{Initial: value})
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(cmd.ErrOrStderr(), note)
+	_, err = io.WriteString(w, page)
+	return err
 }
 
 // keysOf returns the keys that clients called, in the order of their first calls.

@@ -127,3 +127,27 @@ func TestExport(t *testing.T) {
 	code, _, _ = typed(t, "check", out)
 	require.Equal(t, child.Invalid, code)
 }
+
+func TestExportToPorcupine(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "history.jsonl")
+	require.NoError(t, os.WriteFile(path, []byte(`{"index":0,"at":1,"process":0,"kind":"invoke","f":"read","key":"k"}
+{"index":1,"at":2,"process":0,"kind":"ok","f":"read","key":"k","value":0}
+`), 0o644))
+	for _, tt := range []struct {
+		flags  string
+		code   int
+		stderr string
+	}{
+		{"--format porcupine", child.Valid, "key k is NOT linearizable"},
+		{"--format porcupine --key k --initial 0", child.Valid, "key k is linearizable"},
+		{"--format porcupine --key z", child.Usage, "choose from k"},
+		{"--format porcupine --initial x", child.Usage, "must be a JSON value"},
+		{"--initial 0", child.Usage, "needs --format porcupine"},
+		{"--format svg", child.Usage, "edn or porcupine"},
+	} {
+		code, stdout, stderr := typed(t, append([]string{"export", path}, strings.Fields(tt.flags)...)...)
+		require.Equal(t, tt.code, code, tt.flags)
+		require.Contains(t, stderr, tt.stderr)
+		require.Equal(t, code == child.Valid, strings.Contains(stdout, "<title>Porcupine"), tt.flags)
+	}
+}
