@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/migrate"
+	"github.com/sunder-dev/sunder/reports/internal/rejected"
 )
 
 // Overview returns the lines with which the page and the terminal begin: whether the run was linearizable and had one
@@ -65,13 +66,34 @@ func checkersWith(results []checking.Result, v checking.Verdict) string {
 // yes returns the answer of valid results, with the qualifications that it needs.
 func (r Run) yes(results []checking.Result) string {
 	text := "yes"
-	if slices.ContainsFunc(results, func(result checking.Result) bool { return len(result.Tolerated) > 0 }) {
-		text += ", apart from known bugs"
+	if _, violations := toleratedBugs(results); violations != nil {
+		text += ", except for " + prose.List(violations)
 	}
 	if thorough := r.about(checking.Thoroughness); len(thorough) > 0 && checking.Worst(thorough) != checking.Valid {
 		text += ", as far as the run went"
 	}
 	return text
+}
+
+// toleratedBugs names the known bugs that the results tolerated. Those of the API are upstream bugs that give some
+// request a wrong answer. Any other, such as a stale read, and whatever a user accepted, is an exception to the "yes".
+func toleratedBugs(results []checking.Result) (ofAPI, violations []string) {
+	for _, result := range results {
+		for _, f := range result.Tolerated {
+			name := cmp.Or(f.Known, &history.KnownBug{}).Name()
+			switch {
+			case name == "":
+				violations = append(violations, "the accepted "+f.Signature)
+			case f.Anomaly.Name == checking.WrongAnswer || f.Anomaly.Name == checking.IndexRegression:
+				ofAPI = append(ofAPI, name)
+			default:
+				violations = append(violations, "the known bug "+name)
+			}
+		}
+	}
+	slices.Sort(ofAPI)
+	slices.Sort(violations)
+	return slices.Compact(ofAPI), slices.Compact(violations)
 }
 
 func (r Run) linearizable() string {
@@ -82,7 +104,7 @@ func (r Run) linearizable() string {
 	case len(results) == 0:
 		return "not checked in this run"
 	case verdict == checking.Invalid:
-		return "NO (found by " + by + ")"
+		return "NO (found by " + by + ")" + rejectedKeys(results)
 	case verdict == checking.Unknown:
 		return "unknown (not decided by " + by + ")"
 	}
@@ -98,7 +120,22 @@ func (r Run) linearizable() string {
 	if all.Keys > 0 {
 		text += fmt.Sprintf("; Porcupine confirmed %d of %s", all.Confirmed, prose.Count(all.Keys, "register key"))
 	}
+	if ofAPI, _ := toleratedBugs(results); ofAPI != nil {
+		text += "; known API bugs tolerated: " + strings.Join(ofAPI, ", ")
+	}
 	return text
+}
+
+// rejectedKeys returns the end of a sentence about the keys that Porcupine rejected.
+func rejectedKeys(results []checking.Result) string {
+	var keys []string
+	for _, proof := range rejected.Proofs(results) {
+		keys = append(keys, proof.Subject())
+	}
+	if keys == nil {
+		return ""
+	}
+	return "; Porcupine also rejected " + prose.List(keys)
 }
 
 func (r Run) oneLeader() string {

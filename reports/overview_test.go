@@ -35,3 +35,25 @@ func TestTransfersAreNoFailures(t *testing.T) {
 	require.Equal(t, "1 confirmed: 1 kill", briefFaults(history.Test{}, faults))
 	require.Contains(t, briefFaults(history.Test{}, faults[:2]), "says nothing about failures")
 }
+
+func TestTheLineOnLinearizabilityNamesBugsAndKeys(t *testing.T) {
+	tolerating := func(id, anomaly string) checking.Result {
+		f := checking.Finding{Signature: "kv/a", Anomaly: checking.Anomaly{Name: anomaly}}
+		f.Known = &history.KnownBug{ID: id}
+		return checking.Result{Verdict: checking.Valid, Tolerated: []checking.Finding{f, f}}
+	}
+	proving := func(confirmed bool) checking.Result {
+		proof := checking.Timeline{Key: "a", Confirmed: confirmed, Ops: []checking.TimelineOp{{}}}
+		return checking.Result{Verdict: checking.Invalid, Attach: checking.Attach(checking.KindTimeline, proof)}
+	}
+	for want, result := range map[string]checking.Result{
+		"yes (checked by kv); known API bugs tolerated: db#1": tolerating("db#1", checking.WrongAnswer),
+		"yes, except for the known bug db#2 (checked by kv)":  tolerating("db#2", checking.StaleRead),
+		"yes, except for the accepted kv/a (checked by kv)":   tolerating("", checking.WrongAnswer),
+		"NO (found by kv); Porcupine also rejected key a":     proving(true),
+		"NO (found by kv)": proving(false),
+	} {
+		result.Checker, result.Subject = "kv", checking.Linearizability
+		require.Equal(t, want, Run{Results: []checking.Result{result}}.linearizable())
+	}
+}

@@ -18,6 +18,8 @@ import (
 const (
 	HTMLFile    = "report.html"
 	ResultsFile = "results.json"
+	// PorcupineFile is Porcupine's visualization. It exists only if Porcupine rejected a key.
+	PorcupineFile = "porcupine.html"
 )
 
 // Run is a run and the results of its checkers.

@@ -175,3 +175,20 @@ func BenchmarkInteractive(b *testing.B) {
 	b.ReportMetric(opened/float64(b.N), "ms-to-interactive")
 	b.ReportMetric(zoomed/float64(b.N), "ms-to-zoom")
 }
+
+func TestPorcupineShowsMarkupAsText(t *testing.T) {
+	h := reportstest.AViolation(t, reportstest.Hostile, "<img src=x onerror=window.pwned=3>", reportstest.Hostile)
+	url := strings.TrimSuffix(pageOf(t, h, "linear"), reports.HTMLFile) + reports.PorcupineFile
+	p := reportstest.Open(t, url)
+	tooltips := reportstest.Eval[string](t, p, `[...document.querySelectorAll('.target-rect')].map(box => {
+		for (const name of ['mouseover', 'mousemove']) box.dispatchEvent(new MouseEvent(name));
+		const tooltip = document.querySelector('.tooltip');
+		return tooltip.querySelector('img, script') ? 'INJECTED' : tooltip.textContent;
+	}).join()`)
+	require.NotContains(t, tooltips, "INJECTED")
+	require.Contains(t, tooltips, "pwned=3", "a state")
+	require.Contains(t, tooltips, reportstest.Hostile, "a node")
+	require.Contains(t, reportstest.Eval[string](t, p, `document.querySelector('#note').textContent`), reportstest.Hostile)
+	require.True(t, reportstest.Eval[bool](t, p, `window.pwned === undefined && document.scripts.length === 1`))
+	require.Empty(t, p.Wrong(url))
+}

@@ -101,8 +101,8 @@ type file struct{ Path, Size, SHA256 string }
 // maxFaults bounds the table of faults, which keeps the page small however long the run was.
 const maxFaults = 1000
 
-// Write atomically writes the report into the run's directory. renderers are keyed by kind of attachment; nil means
-// [Default].
+// Write atomically writes the report into the run's directory, and [reports.PorcupineFile] if the report links to it.
+// renderers are keyed by kind of attachment; nil means [Default].
 func Write(r reports.Run, renderers map[string]Renderer) (err error) {
 	if r.Dir, err = r.Place(); err != nil {
 		return err
@@ -132,8 +132,9 @@ func draw(w io.Writer, r reports.Run, renderers map[string]Renderer) (err error)
 	p.addTables()
 	return page.Execute(w, struct {
 		Page
-		Checks []check
-	}{*p, p.checks()})
+		Checks    []check
+		Porcupine *porcupineLink
+	}{*p, p.checks(), writePorcupine(r)})
 }
 
 func newPage(r reports.Run) *Page {
@@ -296,7 +297,8 @@ func files(dir string) []file {
 		}
 		rel, relErr := filepath.Rel(dir, path)
 		info, infoErr := d.Info()
-		if relErr == nil && infoErr == nil && rel != reports.HTMLFile && !strings.HasPrefix(rel, ".") &&
+		rewritten := rel == reports.HTMLFile || rel == reports.PorcupineFile
+		if relErr == nil && infoErr == nil && !rewritten && !strings.HasPrefix(rel, ".") &&
 			!strings.HasPrefix(rel, history.DataDir+string(filepath.Separator)) {
 			sum, err := sumOf(path)
 			if err != nil {

@@ -86,7 +86,11 @@ func harmless(files http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		dir, name := path.Split(r.URL.Path)
 		target := strings.Contains(dir, "/logs/") || strings.Contains(dir, "/data/")
-		if page := name == "" || name == reports.HTMLFile; !page || target {
+		if name == reports.PorcupineFile && !target {
+			// The page is drawn by its script, which the sandbox keeps from this server's API.
+			w.Header().Set("Content-Security-Policy",
+				"sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'")
+		} else if page := name == "" || name == reports.HTMLFile; !page || target {
 			w.Header().Set("Content-Security-Policy", "sandbox; default-src 'none'")
 			if kind := "text/plain; charset=utf-8"; name != "" {
 				if !target && path.Ext(name) == ".json" {

@@ -77,7 +77,7 @@ func TestServer(t *testing.T) {
 func TestServedFilesAreHarmless(t *testing.T) {
 	dir, _ := serve(t)
 	run := filepath.Join(dir, "20261101-a")
-	for _, name := range []string{"logs/n1", "logs/n1.log", "logs/report.html", "data/n1/report.html", "data/n1/index.html", "core.html", "x.xml"} {
+	for _, name := range []string{"logs/n1", "logs/n1.log", "logs/report.html", "data/n1/report.html", "data/n1/index.html", "core.html", "porcupine.html", "logs/porcupine.html", "x.xml"} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(run, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(run, name), []byte("<script>1</script>"), 0o644))
 	}
@@ -95,6 +95,11 @@ func TestServedFilesAreHarmless(t *testing.T) {
 		"/20261101-a/report.html": {"", "text/html; charset=utf-8"}, "/20261101-a/results.json": {sandbox, "application/json"},
 		"/20261101-a/logs/n1": {sandbox, text}, "/20261101-a/logs/n1.log": {sandbox, text}, "/20261101-a/logs/report.html": {sandbox, text},
 		"/20261101-a/data/n1/report.html": {sandbox, text}, "/20261101-a/data/n1/": {sandbox, "text/html; charset=utf-8"},
+		"/20261101-a/logs/porcupine.html": {sandbox, text},
+		"/20261101-a/porcupine.html": {
+			"sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'",
+			"text/html; charset=utf-8",
+		},
 		"/20261101-a/core.html": {sandbox, text}, "/20261101-a/x.xml": {sandbox, text}, "/20261101-a/": {"", "text/html; charset=utf-8"},
 	} {
 		h := get(path)
