@@ -178,7 +178,8 @@ func (m *Memory) storeNight(n night, dir string, r record.Result) error {
 	files := []string{reports.SuiteFile, reports.JUnitFile, reports.SummaryFile, reports.IndexFile, record.SearchPageFile}
 	for _, o := range r.Outcomes {
 		if o.Dir != "" {
-			files = append(files, filepath.Join(o.Dir, reports.ResultsFile), filepath.Join(o.Dir, reports.HTMLFile))
+			files = append(files, filepath.Join(o.Dir, reports.ResultsFile), filepath.Join(o.Dir, reports.HTMLFile),
+				filepath.Join(o.Dir, reports.PorcupineFile))
 		}
 	}
 	slices.Sort(files)
