@@ -31,7 +31,7 @@ func (r Run) Brief() []Line {
 	}
 }
 
-// maxFamilies is how many families of faults the brief names.
+// maxFamilies is how many families of faults the brief names, apart from those that kill nodes or cut links.
 const maxFamilies = 5
 
 func briefFaults(t history.Test, faults []history.Fault) string {
@@ -45,9 +45,11 @@ func briefFaults(t history.Test, faults []history.Fault) string {
 }
 
 // countFaults counts the confirmed faults that are maintenance, or the others, and lists their most frequent families.
+// It lists every family that killed a node or cut a link.
 func countFaults(faults []history.Fault, maintenance bool) (total int, list string) {
 	var families []string
 	counts := map[string]int{}
+	severe := map[string]bool{}
 	for _, f := range faults {
 		if !f.Confirmed || f.Maintenance() != maintenance {
 			continue
@@ -58,14 +60,17 @@ func countFaults(faults []history.Fault, maintenance bool) (total int, list stri
 		}
 		counts[family]++
 		total++
+		severe[family] = severe[family] || len(f.Took.Killed)+len(f.Took.Cut) > 0
 	}
 
 	slices.SortStableFunc(families, func(a, b string) int { return counts[b] - counts[a] })
 	var words []string
 	others := total
-	for _, family := range families[:min(len(families), maxFamilies)] {
-		words = append(words, fmt.Sprintf("%d %s", counts[family], family))
-		others -= counts[family]
+	for i, family := range families {
+		if i < maxFamilies || severe[family] {
+			words = append(words, fmt.Sprintf("%d %s", counts[family], family))
+			others -= counts[family]
+		}
 	}
 	if others > 0 {
 		words = append(words, fmt.Sprintf("%d more", others))

@@ -56,3 +56,15 @@ func TestAToleratedBugIsListedOnce(t *testing.T) {
 	require.Equal(t, []Line{{"tolerated db#1 (trivia)", "kv/a (once), kv/b (2 times)"}}, r.KnownBugs())
 	require.Equal(t, "No violation was found, apart from known bugs.", r.Summarize().Why)
 }
+
+func TestCrashesAndPartitionsAreAlwaysNamed(t *testing.T) {
+	var faults []history.Fault
+	for _, family := range strings.Fields("a a b b c c d d e e f") {
+		faults = append(faults, history.Fault{F: family, Confirmed: true})
+	}
+	faults = append(faults,
+		history.Fault{F: "power", Confirmed: true, Took: history.Impact{Killed: []string{"n1"}}},
+		history.Fault{F: "partition:one", Confirmed: true, Took: history.Impact{Cut: []history.Link{{From: "n1"}}}})
+	require.Equal(t, "13 confirmed: 2 a, 2 b, 2 c, 2 d, 2 e, 1 power, 1 partition, 1 more",
+		briefFaults(history.Test{}, faults))
+}
