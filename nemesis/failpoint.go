@@ -51,7 +51,7 @@ var failpoints = newFamily(Family{
 			if s.For == 0 {
 				return history.Impact{}, errors.New(`the action needs "for", the duration of the stall`)
 			}
-			return s.impact(history.Impact{})
+			return s.impact(history.Impact{Held: true})
 		}, stallAt),
 		"fail-at": nodeAction(fault.ActionKind{
 			About: "return an error at a failpoint, then kill and restart the nodes",

@@ -94,3 +94,10 @@ func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
 		require.NoError(t, <-done)
 	})
 }
+
+func TestAStallDeclaresThatItHoldsAGoroutine(t *testing.T) {
+	action := fault.Action{Kind: "stall-at", Nodes: []string{"n2"}, With: []byte(`{"for":"1s"}`)}
+	impact, err := Default().Deeds()[action.Kind].Takes(action)
+	require.NoError(t, err)
+	require.Equal(t, fault.Impact{Held: true}, impact)
+}

@@ -25,7 +25,7 @@ type ActionKind struct {
 	// cluster's ability to serve, and there is nothing to undo.
 	Operation bool
 	// Maintenance says that the action is orderly, such as a graceful restart, so that reports do not count it as a
-	// failure. Operation implies it.
+	// failure. Operation implies it, unless the impact is Held.
 	Maintenance bool
 	// Waits says that the action has no effect until some event, and that Do returns at that event. Its fault enters
 	// the history only then, so that checkers excuse nothing while it waits. A [Director] can withdraw it meanwhile, by

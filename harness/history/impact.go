@@ -64,6 +64,8 @@ type Impact struct {
 	Past bool `json:"past,omitempty"`
 	// Transfer says that a leader was asked to hand over, which starts a term without a timeout.
 	Transfer bool `json:"transfer,omitempty"`
+	// Held says that one goroutine of a server is held for a moment, which ends no connection.
+	Held bool `json:"held,omitempty"`
 	// ReadOnly says that the whole cluster refuses writes.
 	ReadOnly bool `json:"read_only,omitempty"`
 	// Idle says that the clients begin no calls.
@@ -90,7 +92,7 @@ func (t Impact) And(other Impact) Impact {
 		Stopped:  slices.Concat(t.Stopped, other.Stopped),
 		Disk:     slices.Concat(t.Disk, other.Disk), Clock: slices.Concat(t.Clock, other.Clock),
 		Past: t.Past || other.Past, ReadOnly: t.ReadOnly || other.ReadOnly, Idle: t.Idle || other.Idle,
-		Transfer: t.Transfer || other.Transfer,
+		Transfer: t.Transfer || other.Transfer, Held: t.Held || other.Held,
 	}
 }
 

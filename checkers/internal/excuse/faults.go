@@ -346,14 +346,15 @@ func nodeFaults(l *Ledger) []Window { return l.during(hit) }
 
 // disconnections returns the windows in which the connections of a node to its clients may die without a sign. They
 // outlast their faults, because TCP backs off. An operation that names no node, such as a defragmentation, ends no
-// connection. Any other fault that names none may end all.
+// connection, nor does a stall. Any other fault that names none may end all.
 func (l *Ledger) disconnections() (all []Window) {
 	for _, f := range l.notes.Faults {
 		if f.Nothing {
 			continue
 		}
 		nodes := disconnected(f.Took)
-		if namesNoNode := !f.Took.Spares(AnyNode); namesNoNode && !f.Maintenance() && !onlyStopsWrites(f.Took) {
+		endsNone := f.Maintenance() || f.Took.Held || onlyStopsWrites(f.Took)
+		if namesNoNode := !f.Took.Spares(AnyNode); namesNoNode && !endsNone {
 			nodes = []string{AnyNode}
 		}
 		for _, node := range nodes {

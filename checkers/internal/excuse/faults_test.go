@@ -28,3 +28,8 @@ func TestARemovalCoversOnlyItsOwnFault(t *testing.T) {
 		require.Equal(t, c.covered, l.Covers(declared("removed-member"), "n1", 30*s, 30*s), name)
 	}
 }
+
+func TestAStallEndsNoConnection(t *testing.T) {
+	require.Empty(t, run(fault(history.Impact{Held: true})).disconnections())
+	require.NotEmpty(t, run(fault(history.Impact{})).disconnections())
+}

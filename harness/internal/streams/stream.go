@@ -55,7 +55,7 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 	recordStart := sync.OnceFunc(func() {
 		s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
 			ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
-			Orderly: new(orderly(kinds, f.Fault)), Step: s.step,
+			Orderly: new(orderly(kinds, f.Fault, impact)), Step: s.step,
 		}, nil)
 	})
 	if !waits {
@@ -150,9 +150,9 @@ func apply(ctx context.Context, k fault.ActionKinds, in *control.Injection, f fa
 	return nil
 }
 
-// orderly reports whether all actions of a fault are maintenance.
-func orderly(k fault.ActionKinds, f fault.Fault) bool {
-	return !slices.ContainsFunc(f.Deeds, func(d fault.Action) bool {
+// orderly reports whether all actions of a fault are maintenance. A stall is an operation, but no maintenance.
+func orderly(k fault.ActionKinds, f fault.Fault, impact fault.Impact) bool {
+	return !impact.Held && !slices.ContainsFunc(f.Deeds, func(d fault.Action) bool {
 		return !k[d.Kind].Maintenance && !k[d.Kind].Operation
 	})
 }
