@@ -73,6 +73,23 @@ func writesOf(h *history.History, counts func(*history.Notes, history.Call) bool
 	return w.filled(pauses)
 }
 
+// servedWrites returns the times that bound the downtime. A leader without a quorum goes on renewing leases, so a write
+// that needs no quorum counts only while no client has tried in vain one that does.
+func servedWrites(h *history.History) writeTimes {
+	all, commits := writesOf(h, isWrite), writesOf(h, needsQuorum)
+	if commits.done == nil {
+		return all
+	}
+	served := commits.done
+	for _, idle := range commits.idleGaps(h, needsQuorum) {
+		from, _ := slices.BinarySearch(all.done, idle.from+1)
+		to, _ := slices.BinarySearch(all.done, idle.to)
+		served = append(served, all.done[from:to]...)
+	}
+	slices.Sort(served)
+	return writeTimes{served, all.lastTry}
+}
+
 // filled returns the times as if writes had succeeded throughout some periods.
 func (w writeTimes) filled(periods []interval) writeTimes {
 	const step = 10 * time.Millisecond
@@ -88,13 +105,13 @@ func (w writeTimes) filled(periods []interval) writeTimes {
 
 // idleGaps returns the part of each gap before a client tried to write. A write that the cluster refused because of the
 // state of a key or lease was served, so it does not count as a try.
-func (w writeTimes) idleGaps(h *history.History) (idle []interval) {
+func (w writeTimes) idleGaps(h *history.History, counts func(*history.Notes, history.Call) bool) (idle []interval) {
 	notes := h.Notes()
 	test, _ := h.Test()
 	refusals := []string{history.Mismatch, history.Taken, history.Gone}
 	tried := slices.Clone(w.done) // by the index of a gap's end
 	for c := range h.Calls() {
-		if !isWrite(notes, c) || slices.Contains(refusals, c.Err()) {
+		if !counts(notes, c) || slices.Contains(refusals, c.Err()) {
 			continue
 		}
 		end := c.End()

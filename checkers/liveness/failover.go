@@ -29,7 +29,7 @@ type Failover struct {
 
 // Failovers returns the failover of all faults together, followed by that of each family. It is nil without faults.
 // External faults are not recorded, so their downtime is the longest of the whole load.
-func Failovers(h *history.History) []Failover { return failoversOf(h, writesOf(h, isWrite)) }
+func Failovers(h *history.History) []Failover { return failoversOf(h, servedWrites(h)) }
 
 // failoversOf is [Failovers] with downtime measured between the given writes.
 func failoversOf(h *history.History, writes writeTimes) (all []Failover) {

@@ -218,6 +218,16 @@ func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
 	}
 }
 
+func TestRenewalsHideNoOutage(t *testing.T) {
+	renewal := history.Event{Kind: history.OK, F: "keepalive", Node: "n3", Value: []byte(`1`)}
+	downtime := func(calls ...history.Event) time.Duration {
+		return Failovers(outagesWith(t, history.Test{}, calls, killN1, pauseN2))[0].Downtime.Most
+	}
+	outage := downtime(refusedWrite)
+	require.InEpsilon(t, outage, downtime(refusedWrite, renewal), 0.1)
+	require.Less(t, downtime(renewal), outage/2, "no client tried a write that needs a quorum")
+}
+
 func TestIdleClientsExceedNoThreshold(t *testing.T) {
 	h := outagesWith(t, history.Test{}, nil, killN1, pauseN2)
 	got := Thresholds(h, []string{"downtime.max<2s"}).Check(t.Context(), h)
@@ -246,7 +256,7 @@ func TestIdleGaps(t *testing.T) {
 			require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: about}))
 			require.NoError(t, h.Append(history.Event{At: c.begin, Kind: history.Invoke, F: "cas"}))
 			require.NoError(t, h.Append(history.Event{At: c.end, Kind: c.kind, F: "cas", Err: c.err}))
-			require.Equal(t, c.idle, writeTimes{done: []time.Duration{100, 200}}.idleGaps(h))
+			require.Equal(t, c.idle, writeTimes{done: []time.Duration{100, 200}}.idleGaps(h, isWrite))
 		})
 	}
 }

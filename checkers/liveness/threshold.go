@@ -63,7 +63,7 @@ func (texts thresholds) Check(_ context.Context, h *history.History) checking.Re
 		return checking.Unknownf("the servers' clocks ran %d times as fast, so their failover was too; use --speed 1",
 			t.Speed)
 	}
-	failovers := Failovers(h)
+	failovers := failoversOf(h, writesOf(h, isWrite)) // a lower bound, so that an exceeded limit is certain
 	var results []checking.Result
 	for _, text := range texts {
 		t, err := parseThreshold(text)
@@ -169,7 +169,7 @@ func (t threshold) holdsForCommits(h *history.History) bool {
 // holdsUnderLoad reports whether a limit on downtime holds apart from the times at which no write was tried.
 func (t threshold) holdsUnderLoad(h *history.History) bool {
 	writes := writesOf(h, isWrite)
-	return t.holdsFor(h, writes.filled(writes.idleGaps(h)))
+	return t.holdsFor(h, writes.filled(writes.idleGaps(h, isWrite)))
 }
 
 func (t threshold) holdsFor(h *history.History, writes writeTimes) bool {
