@@ -116,7 +116,8 @@ func (a app) prepare(ctx context.Context, args []string, say io.Writer) error {
 		return err
 	}
 	defer func() { _ = targetset.Close(p.Test.Target) }() // idle connections
-	if t := p.Config.Target; t.Recipe == nil && t.Image == nil && t.RoleRecipes == nil {
+	needsAgent := p.Test.About.Fleet == "docker"
+	if t := p.Config.Target; t.Recipe == nil && t.Image == nil && t.RoleRecipes == nil && !needsAgent {
 		return nil
 	}
 	if _, err := p.Source.Pin(ctx, say); err != nil {

@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -225,4 +226,11 @@ func TestASuiteInContainersStopsWithoutAnEngine(t *testing.T) {
 	stdout := requireExit(t, child.Error, "suite", "containers", "-o", t.TempDir())
 	require.Contains(t, stdout, "Start Docker")
 	require.Contains(t, stdout, "1 errors, 9 not run")
+}
+
+func TestABuiltInTargetIsPreparedForContainers(t *testing.T) {
+	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none.sock"))
+	a := app{Catalogue: Default()}
+	require.NoError(t, a.prepare(t.Context(), []string{"--target", "raft"}, io.Discard))
+	require.ErrorContains(t, a.prepare(t.Context(), []string{"--target", "raft", "--fleet", "docker"}, io.Discard), "none.sock")
 }

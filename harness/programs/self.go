@@ -2,6 +2,7 @@ package programs
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"debug/buildinfo"
@@ -22,7 +23,8 @@ import (
 
 // Self returns a static Linux build of sunder, and a digest of its content. That is the running program if it is one,
 // or else the agent that came with it in a release archive. Otherwise Self builds one: from the source tree that sunder
-// was built in, from the one in the current directory, or from the module proxy.
+// was built in, from the one in the current directory, or from the module proxy. A long build
+// reports its progress.
 func Self(ctx context.Context, arch, dir string, progress io.Writer) (program, digest string, err error) {
 	if program, err = staticSelf(ctx, arch, dir, progress); err != nil {
 		return "", "", fmt.Errorf("nodes in containers or on other hosts need a static sunder for linux/%s: %w", arch, err)
@@ -59,24 +61,44 @@ const (
 	command   = ownModule + "/cmd/sunder"
 )
 
-func staticSelf(ctx context.Context, arch, dir string, progress io.Writer) (string, error) {
+// CheckSelf returns nil if [Self] has its program without building it.
+func CheckSelf(arch string) error {
+	info := ownBuild()
+	_, err := builtSelf(info, arch)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("a run must first build a static sunder from source, because %s. %s",
+			unsuited(info, arch), selfRemedy(arch))
+	}
+	return err
+}
+
+func ownBuild() *debug.BuildInfo {
+	info, _ := debug.ReadBuildInfo()
+	return cmp.Or(info, &debug.BuildInfo{})
+}
+
+// builtSelf returns the running program if it is static, or else its agent, or else [fs.ErrNotExist].
+func builtSelf(info *debug.BuildInfo, arch string) (string, error) {
 	running, err := os.Executable()
-	if err != nil {
+	switch {
+	case err != nil:
 		return "", err
+	case info.Path != command:
+		return "", fs.ErrNotExist
+	case runsInScratch(running, arch):
+		return running, nil
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		info = &debug.BuildInfo{}
+	return bundledAgent(running, info, arch)
+}
+
+func staticSelf(ctx context.Context, arch, dir string, progress io.Writer) (string, error) {
+	info := ownBuild()
+	if program, err := builtSelf(info, arch); !errors.Is(err, fs.ErrNotExist) {
+		return program, err
 	}
-	if info.Path == command {
-		if runsInScratch(running, arch) {
-			return running, nil
-		}
-		if agent, err := bundledAgent(running, info, arch); !errors.Is(err, fs.ErrNotExist) {
-			return agent, err
-		}
-	}
-	program, err := buildSelf(ctx, info, arch, dir, progress)
+	pulse := newPulse(progress, "sunder")
+	defer pulse.stop()
+	program, err := buildSelf(ctx, info, arch, dir, pulse)
 	if err != nil && ctx.Err() == nil {
 		return "", fmt.Errorf("%s, and could not build one: %w\n%s", unsuited(info, arch), err, selfRemedy(arch))
 	}

@@ -61,3 +61,8 @@ func TestTheVersionToDownloadIsThatOfSunder(t *testing.T) {
 		require.Equal(t, c.want, moduleVersion(&c.info), name)
 	}
 }
+
+func TestCheckSelfBuildsNothing(t *testing.T) {
+	t.Setenv("PATH", "")
+	require.ErrorContains(t, CheckSelf("amd64"), "must first build a static sunder from source, because this program")
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
+	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -122,6 +123,10 @@ func kernel(ctx context.Context, engine *Engine) []provider.Prerequisite {
 		What:    "containers",
 		Unknown: "not checked: it needs an image of this sunder, which 'sunder images build raft' or the first run makes",
 	}}
+	unsuited := programs.CheckSelf(engine.Arch())
+	if unsuited != nil {
+		unchecked[0].Unknown += "; " + unsuited.Error()
+	}
 	if len(images) == 0 {
 		return unchecked
 	}
@@ -135,6 +140,9 @@ func kernel(ctx context.Context, engine *Engine) []provider.Prerequisite {
 		return failed(err)
 	}
 	all := []provider.Prerequisite{{What: "containers", Has: "a test container was created, run and removed"}}
+	if unsuited != nil { // the image may be of another build
+		all[0] = provider.Prerequisite{What: "containers", Unknown: "the engine works, but " + unsuited.Error()}
+	}
 	for _, c := range append(packets.Can(), capability.LinkTap, capability.NodeDisk) {
 		all = append(all, provider.Prerequisite{
 			What: string(c), Has: "tried in a container", Lack: f.lacks[c], Cost: costs[c],

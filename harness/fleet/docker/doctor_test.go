@@ -32,6 +32,7 @@ func TestDoctorBuildsNothing(t *testing.T) {
 	require.NotEmpty(t, found["engine"].Has)
 	require.Empty(t, found["containers"].Lack)
 	require.Contains(t, found["containers"].Unknown, "sunder images build raft")
+	require.Contains(t, found["containers"].Unknown, "must first build a static sunder", "a test is not the command")
 	require.Contains(t, found["store"].Lack, "no image of v1")
 	require.Empty(t, fake.changes())
 }

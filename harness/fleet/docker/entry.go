@@ -149,7 +149,10 @@ func (o *options) Prepare(ctx context.Context, c provider.Config) error {
 		return err
 	}
 	defer engine.Close()
-	_, err = o.servers(ctx, engine, c)
+	if _, err := o.servers(ctx, engine, c); err != nil {
+		return err
+	}
+	_, err = engine.OwnImage(ctx, c.Sunder, c.Say)
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 type names = []capability.Name
@@ -108,4 +109,12 @@ func TestTheOrderOfRemoval(t *testing.T) {
 	require.Less(t, rank("sunder/sunder:abc-def"), rank("sunder/files:abc"))
 	require.Less(t, rank("sunder/files:abc"), rank("sunder/etcd:v3.6.16"))
 	require.Equal(t, notOwn, rank("redis:7.2"))
+}
+
+// Otherwise a suite's first run builds it, silently and within its time limit.
+func TestPrepareGetsTheAgent(t *testing.T) {
+	newFakeEngine(t, nativeInfo(t))
+	t.Setenv("PATH", "")
+	err := new(options).Prepare(t.Context(), provider.Config{Target: target.Entry{Self: true}, Say: io.Discard})
+	require.ErrorContains(t, err, "need a static sunder")
 }

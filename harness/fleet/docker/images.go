@@ -123,7 +123,7 @@ const ownImages = "sunder/sunder:"
 // cleanImages removes the unused images of other builds of sunder, and the unused images of installed programs. It
 // returns their names.
 func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) {
-	_, digest, done, err := e.self(ctx)
+	_, digest, done, err := e.self(ctx, io.Discard)
 	if err != nil {
 		return nil, fmt.Errorf("all images of sunder were kept, because this program's image is unknown: %w", err)
 	}
@@ -156,13 +156,13 @@ func (e *Engine) cleanImages(ctx context.Context) (removed []string, err error) 
 
 // self returns this build of sunder as a program for the engine's containers, and its digest. The program exists until
 // done is called.
-func (e *Engine) self(ctx context.Context) (program, digest string, done func(), err error) {
+func (e *Engine) self(ctx context.Context, say io.Writer) (program, digest string, done func(), err error) {
 	dir, err := os.MkdirTemp("", "sunder-*")
 	if err != nil {
 		return "", "", nil, err
 	}
 	done = func() { _ = os.RemoveAll(dir) } // best effort: it is a temporary directory
-	if program, digest, err = programs.Self(ctx, e.Arch(), dir, io.Discard); err != nil {
+	if program, digest, err = programs.Self(ctx, e.Arch(), dir, say); err != nil {
 		done()
 	}
 	return program, digest, done, err
@@ -191,7 +191,7 @@ func rank(ref string) int {
 // OwnImage returns the image of this build of sunder, for agents and for built-in targets. If it has to build the
 // image, it writes a message to say.
 func (e *Engine) OwnImage(ctx context.Context, version string, say io.Writer) (ref string, err error) {
-	program, digest, done, err := e.self(ctx)
+	program, digest, done, err := e.self(ctx, say)
 	if err != nil {
 		return "", err
 	}
