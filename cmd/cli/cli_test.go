@@ -77,6 +77,8 @@ func TestBadUsage(t *testing.T) {
 		"bug":              {[]string{"run", "--bug", "beetle"}, `unknown bug "beetle"; 'sunder list bugs --target raft' shows the names`},
 		"mix":              {[]string{"run", "--mix", "append=1"}, `unknown operation "append"`},
 		"target flag":      {[]string{"run", "--target-flag", "fsync=false"}, `a node has no flag "fsync"`},
+		"etcd branch":      {[]string{"run", "--target", "etcd@my-branch"}, "--source"},
+		"consul branch":    {[]string{"run", "--target", "consul@my-branch"}, "--source"},
 		"version":          {[]string{"run", "--target", "etcd@v2.3"}, `etcd has no version "v2.3"; use a version such as v3.7.5`},
 		"own":              {[]string{"run", "--target", "raft@v1"}, "raft has no versions"},
 		"local etcd":       {[]string{"run", "--target", "etcd", "--fleet", "local"}, "target etcd needs node.address and node.program, which fleet local does not have; use --fleet netns or docker"},

@@ -242,7 +242,8 @@ func checkVersion(version string) error {
 	case semver.Canonical("v"+version) == "v"+version:
 		return fmt.Errorf("versions begin with v; did you mean consul@v%s?", version)
 	case semver.Canonical(version) != strings.TrimSuffix(version, target.SourceSuffix) || !semver.IsValid(version):
-		return fmt.Errorf("consul has no version %q; use a version such as %s", version, DefaultVersion)
+		return fmt.Errorf("consul has no version %q; use a version such as %s, or --source DIR for a branch",
+			version, DefaultVersion)
 	case semver.Compare(version, oldest) < 0:
 		return fmt.Errorf("consul %s: versions before %s do not log the term in which an election was won", version, oldest)
 	}

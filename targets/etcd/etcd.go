@@ -259,7 +259,8 @@ func parse(text string) (v version, err error) {
 		return v, fmt.Errorf("versions begin with v; did you mean etcd@v%s?", text)
 	}
 	if m == nil {
-		return v, fmt.Errorf("etcd has no version %q; use a version such as %s", text, DefaultVersion)
+		return v, fmt.Errorf("etcd has no version %q; use a version such as %s, or --source DIR for a branch",
+			text, DefaultVersion)
 	}
 	v.minor, _ = strconv.Atoi(m[1]) // the pattern admits only short numbers
 	v.patch, _ = strconv.Atoi(m[2])
