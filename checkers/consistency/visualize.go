@@ -32,7 +32,9 @@ const (
 // Visualize returns Porcupine's visualization of a register as an HTML page. The note, which is also on the page, gives
 // the verdict and says what was left out. If key is nil, Visualize chooses the only key, or the first that is not
 // linearizable.
-func Visualize(ctx context.Context, h *history.History, key *string, o checking.Options) (page, note string, err error) {
+func Visualize(
+	ctx context.Context, h *history.History, key *string, o checking.Options,
+) (page, note string, err error) {
 	l := linear{Options: o.WithDefaults()}
 	l.CrossCheck = true // keeps the legal order
 	ctx, stop := context.WithTimeout(ctx, l.Time)
@@ -63,7 +65,8 @@ func Visualize(ctx context.Context, h *history.History, key *string, o checking.
 	case len(names) == 0:
 		return "", "", errors.Join(errors.New("the history has no operations on registers"), unreadable)
 	case key != nil:
-		return "", "", fmt.Errorf("%s is not a register of the history; choose from %s", prose.Key(*key), listKeys(names))
+		return "", "", fmt.Errorf("%s is not a register of the history; choose from %s",
+			prose.Key(*key), listKeys(names))
 	case len(names) == 1:
 		return Visualize(ctx, h, &names[0], o)
 	}

@@ -60,7 +60,7 @@ func TestVisualize(t *testing.T) {
 		initial          string
 		note, shows, err string
 	}{
-		{name: "the only key", calls: legal("a"), note: `key a is linearizable. Porcupine shows 2 of its 2 operations.$`},
+		{name: "the only key", calls: legal("a"), note: `key a is linearizable.* 2 of its 2 operations.$`},
 		{name: "the rejected key", calls: append(legal("a"), stale...), note: "key b is NOT linearizable.* 4 of its 4"},
 		{name: "a named key", calls: append(legal("a"), stale...), key: new("a"), note: "key a is linearizable"},
 		{name: "a choice", calls: append(legal("a"), legal("b")...), err: "--key: a, b"},

@@ -232,5 +232,6 @@ func TestABuiltInTargetIsPreparedForContainers(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none.sock"))
 	a := app{Catalogue: Default()}
 	require.NoError(t, a.prepare(t.Context(), []string{"--target", "raft"}, io.Discard))
-	require.ErrorContains(t, a.prepare(t.Context(), []string{"--target", "raft", "--fleet", "docker"}, io.Discard), "none.sock")
+	err := a.prepare(t.Context(), []string{"--target", "raft", "--fleet", "docker"}, io.Discard)
+	require.ErrorContains(t, err, "none.sock")
 }

@@ -188,7 +188,8 @@ func TestPorcupineShowsMarkupAsText(t *testing.T) {
 	require.NotContains(t, tooltips, "INJECTED")
 	require.Contains(t, tooltips, "pwned=3", "a state")
 	require.Contains(t, tooltips, reportstest.Hostile, "a node")
-	require.Contains(t, reportstest.Eval[string](t, p, `document.querySelector('#note').textContent`), reportstest.Hostile)
+	note := reportstest.Eval[string](t, p, `document.querySelector('#note').textContent`)
+	require.Contains(t, note, reportstest.Hostile)
 	require.True(t, reportstest.Eval[bool](t, p, `window.pwned === undefined && document.scripts.length === 1`))
 	require.Empty(t, p.Wrong(url))
 }

@@ -77,7 +77,10 @@ func TestServer(t *testing.T) {
 func TestServedFilesAreHarmless(t *testing.T) {
 	dir, _ := serve(t)
 	run := filepath.Join(dir, "20261101-a")
-	for _, name := range []string{"logs/n1", "logs/n1.log", "logs/report.html", "data/n1/report.html", "data/n1/index.html", "core.html", "porcupine.html", "logs/porcupine.html", "x.xml"} {
+	for _, name := range []string{
+		"logs/n1", "logs/n1.log", "logs/report.html", "data/n1/report.html", "data/n1/index.html", "core.html",
+		"porcupine.html", "logs/porcupine.html", "x.xml",
+	} {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(run, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(run, name), []byte("<script>1</script>"), 0o644))
 	}

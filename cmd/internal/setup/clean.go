@@ -57,7 +57,7 @@ Also say how much room runs and built servers take, and how to free it.`,
 
 // printRoom prints the size of everything that 'sunder clean' keeps, and the command that removes it.
 func printRoom(ctx context.Context, w io.Writer) {
-	fmt.Fprintln(w, "\nThese stay. When no test is running, the commands free their room; servers are rebuilt on demand.")
+	fmt.Fprintln(w, "\nThese stay. To free their room, run the commands while no test is running.")
 	line := func(what string, bytes int64, err error, command string) {
 		if err != nil {
 			fmt.Fprintf(w, "%-9s not measured: %v\n", what, err)

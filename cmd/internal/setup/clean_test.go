@@ -31,7 +31,8 @@ func TestCleanMeasuresWhatItKeeps(t *testing.T) {
 	require.NoError(t, cmd.ExecuteContext(t.Context()))
 
 	for _, line := range []string{
-		`runs +0.6 MB  rm -r runs`, `programs +0.3 MB  rm -r .*sunder/programs`, `checkouts +0.0 MB`, `images +not measured`,
+		`runs +0.6 MB  rm -r runs`, `programs +0.3 MB  rm -r .*sunder/programs`,
+		`checkouts +0.0 MB`, `images +not measured`,
 	} {
 		require.Regexp(t, line, out.String())
 	}
