@@ -40,9 +40,9 @@ type Totals struct {
 // Answers counts runs by whether they had a property.
 type Answers struct {
 	Yes     int `json:"yes,omitempty"`     // the property held
-	No      int `json:"no,omitempty"`      // it was violated, even if a ticket accepts that
+	No      int `json:"no,omitempty"`      // it was violated, even if that is accepted or tolerated
 	Unknown int `json:"unknown,omitempty"` // it was not decided, or the run tested too little
-	// Tolerated counts those of Yes in which the property's checkers had findings of known bugs.
+	// Tolerated counts the runs of Yes in which a known bug of the server's API gave wrong answers.
 	Tolerated int `json:"tolerated,omitempty"`
 }
 
@@ -95,14 +95,15 @@ func serverOf(t history.Test) string {
 func (r Run) answer(results []checking.Result) Answers {
 	thorough := r.about(checking.Thoroughness)
 	incomplete := r.Trouble != "" || r.cutShort() || len(thorough) > 0 && checking.Worst(thorough) != checking.Valid
+	ofAPI, violations := toleratedBugs(results)
 	switch verdict := checking.Worst(results); {
 	case len(results) == 0:
 		return Answers{}
-	case verdict == checking.Invalid:
+	case verdict == checking.Invalid || violations != nil:
 		return Answers{No: 1}
 	case verdict == checking.Unknown || incomplete:
 		return Answers{Unknown: 1}
-	case slices.ContainsFunc(results, func(result checking.Result) bool { return len(result.Tolerated) > 0 }):
+	case ofAPI != nil:
 		return Answers{Yes: 1, Tolerated: 1}
 	}
 	return Answers{Yes: 1}

@@ -15,7 +15,10 @@ func TestARunCountsAsYesOnlyIfItDecidedAndTestedEnough(t *testing.T) {
 	}
 	linear := result(checking.Linearizability, checking.Valid)
 	tolerant := linear
-	tolerant.Tolerated = []checking.Finding{{}}
+	known := &history.KnownBug{ID: "etcd#1", Ref: "etcd#1"}
+	tolerant.Tolerated = []checking.Finding{{Known: known, Anomaly: checking.Anomaly{Name: checking.WrongAnswer}}}
+	stale := linear
+	stale.Tolerated = []checking.Finding{{Known: known, Anomaly: checking.Anomaly{Name: checking.StaleRead}}}
 	unchecked := linear
 	unchecked.Unchecked = true
 
@@ -24,13 +27,14 @@ func TestARunCountsAsYesOnlyIfItDecidedAndTestedEnough(t *testing.T) {
 		trouble string
 		want    Answers
 	}{
-		"valid":             {results: []checking.Result{linear}, want: Answers{Yes: 1}},
-		"a known bug":       {results: []checking.Result{tolerant}, want: Answers{Yes: 1, Tolerated: 1}},
-		"one of two fails":  {results: []checking.Result{linear, result(checking.Linearizability, checking.Invalid)}, want: Answers{No: 1}},
-		"undecided":         {results: []checking.Result{linear, result(checking.Linearizability, checking.Unknown)}, want: Answers{Unknown: 1}},
-		"tested too little": {results: []checking.Result{linear, result(checking.Thoroughness, checking.Unknown)}, want: Answers{Unknown: 1}},
-		"ended by an error": {results: []checking.Result{linear}, trouble: "no engine", want: Answers{Unknown: 1}},
-		"nothing to check":  {results: []checking.Result{unchecked}},
+		"valid":              {results: []checking.Result{linear}, want: Answers{Yes: 1}},
+		"a bug of the API":   {results: []checking.Result{tolerant}, want: Answers{Yes: 1, Tolerated: 1}},
+		"a known stale read": {results: []checking.Result{stale}, want: Answers{No: 1}},
+		"one of two fails":   {results: []checking.Result{linear, result(checking.Linearizability, checking.Invalid)}, want: Answers{No: 1}},
+		"undecided":          {results: []checking.Result{linear, result(checking.Linearizability, checking.Unknown)}, want: Answers{Unknown: 1}},
+		"tested too little":  {results: []checking.Result{linear, result(checking.Thoroughness, checking.Unknown)}, want: Answers{Unknown: 1}},
+		"ended by an error":  {results: []checking.Result{linear}, trouble: "no engine", want: Answers{Unknown: 1}},
+		"nothing to check":   {results: []checking.Result{unchecked}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Run{History: &history.History{}, Results: c.results, Trouble: c.trouble}

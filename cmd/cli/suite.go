@@ -123,7 +123,7 @@ unknown or did not run; else 0.`,
 		"continue the suite in --out, if there is one; finished tests keep their results")
 	flags.BoolVar(&f.list, "list", false, "list the tests without running them")
 	flags.BoolVar(&f.onlyChanges, "only-changes", false,
-		"print only warnings and what has changed since the last night of --memory, as for cron's mail")
+		"print only warnings, what has changed since the last night of --memory, and a line if tests could not run")
 	f.nights.declare(flags, true)
 	f.format.Add(flags)
 	return cmd

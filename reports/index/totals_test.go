@@ -13,11 +13,11 @@ import (
 
 func TestTheAnswerOfASuiteIsItsWorst(t *testing.T) {
 	for want, other := range map[string]reports.Answers{
-		"yes, in 3 of 3 runs":                               {Yes: 1},
-		"yes, in 3 of 3 runs (1 with known bugs tolerated)": {Yes: 1, Tolerated: 1},
-		"yes, in 2 of 3 runs":                               {},
-		"unknown in 1 of 3 runs, and yes in 2":              {Unknown: 1},
-		"NO in 1 of 3 runs":                                 {No: 1},
+		"yes, in 3 of 3 runs":                         {Yes: 1},
+		"yes, in 3 of 3 runs (1 with known API bugs)": {Yes: 1, Tolerated: 1},
+		"yes, in 2 of 3 runs":                         {},
+		"unknown in 1 of 3 runs, and yes in 2":        {Unknown: 1},
+		"NO in 1 of 3 runs":                           {No: 1},
 	} {
 		lines := view.Totals(reports.Suite{Totals: []reports.Totals{
 			{Server: "etcd", Runs: 2, Linearizable: reports.Answers{Yes: 2}}, {Server: "raft", Runs: 1, Linearizable: other},

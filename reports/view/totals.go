@@ -55,8 +55,15 @@ func totalsOf(s reports.Suite) *totals {
 	}
 	t := &totals{Gaps: gapsOf(s.Totals)}
 	t.Servers = slices.DeleteFunc(slices.Clone(s.Totals), func(server reports.Totals) bool { return server.Runs == 0 })
-	t.Properties = properties(t.Servers)
+	if len(t.Servers) > 0 {
+		t.Properties = properties(t.Servers)
+	}
 	t.Remarks = remarks(s.Totals)
+	violations := sum(t.Servers, func(t reports.Totals) int { return t.Linearizable.No + t.OneLeader.No })
+	if violations > 0 && s.Worst() == reports.Passed {
+		text := "the job passed because a ticket, a known bug, the base or an expectation covers each violation"
+		t.Properties = append(t.Properties, reports.Line{Label: "accepted", Text: text})
+	}
 	return t
 }
 
@@ -97,7 +104,7 @@ func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) strin
 	}
 	text := fmt.Sprintf("yes, in %d of %s", yes, runs)
 	if tolerated := sum(all, func(t reports.Totals) int { return of(t).Tolerated }); tolerated > 0 {
-		text += fmt.Sprintf(" (%d with known bugs tolerated)", tolerated)
+		text += fmt.Sprintf(" (%d with known API bugs)", tolerated)
 	}
 	return text
 }
@@ -105,6 +112,7 @@ func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) strin
 func remarks(all []reports.Totals) (lines []reports.Line) {
 	others := map[string]int{}
 	expected := map[string]int{}
+	controls := 0
 	var starved []string
 	for _, t := range all {
 		for family, n := range t.OtherFaults {
@@ -112,6 +120,7 @@ func remarks(all []reports.Totals) (lines []reports.Line) {
 		}
 		for class, n := range t.Expected {
 			expected[class] += n
+			controls += n
 		}
 		if t.Starved > 0 {
 			starved = append(starved, fmt.Sprintf("%d of %s of %s", t.Starved, Count(t.Runs, "run"), t.Server))
@@ -122,7 +131,8 @@ func remarks(all []reports.Totals) (lines []reports.Line) {
 		lines = append(lines, reports.Line{Label: "other faults", Text: listCounts(others)})
 	}
 	if len(expected) > 0 {
-		lines = append(lines, reports.Line{Label: "controls", Text: "failed as they must: " + listCounts(expected)})
+		text := fmt.Sprintf("%s had to fail, and did: %s", Count(controls, "other run"), listCounts(expected))
+		lines = append(lines, reports.Line{Label: "controls", Text: text})
 	}
 	if starved != nil {
 		text := prose.List(starved) + " lacked CPU time, which excuses slow and missing answers"
