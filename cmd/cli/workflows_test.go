@@ -503,7 +503,7 @@ func TestSuiteAction(t *testing.T) {
 		"strategy.job-index": "0", "strategy.job-total": "1", "steps.memory.outputs.dir": "",
 		"steps.suite.outcome": "success",
 	})
-	require.Equal(t, 9, strings.Count(out, "seed "), out)
+	require.Equal(t, 12, strings.Count(out, "seed "), out)
 	require.Contains(t, out, "go -C /pinned/.github/actions/suite/../../.. install ./cmd/sunder\n")
 	require.Contains(t, out, "sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\n")
 	require.Equal(t, "sunder-runs", artifact)
