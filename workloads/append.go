@@ -46,7 +46,7 @@ func NewAppend(keys, length int) (workload.Workload, error) {
 	if err := checkKeys(keys, "lists"); err != nil {
 		return nil, err
 	}
-	return &lists{transactions{listObject{}, keys, length}}, nil
+	return &lists{transactions{object: listObject{}, keys: keys, writes: length}}, nil
 }
 
 func (*lists) Needs() []capability.Name { return []capability.Name{capability.Txn} }

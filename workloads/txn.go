@@ -50,7 +50,15 @@ type transactions struct {
 	object
 	keys   int // in use at a time
 	writes int // about how many writes a key gets before a new key replaces it
+	first  int // the lowest key
 }
+
+// secondRange is the first key of a run's second workload of transactions. It is below those of set, counter and bank.
+const secondRange = 1 << 27
+
+// UseSecondRange keeps the keys apart from those of another such workload. A system that executes whole transactions
+// may have one key space for lists and registers.
+func (w *transactions) UseSecondRange() { w.first = secondRange }
 
 // object is the data type of the keys: lists or registers.
 type object interface {
@@ -116,7 +124,7 @@ func (w *transactions) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	var ops []micro
 	reads := r.IntN(3) == 0
 	for i := range 1 + r.IntN(maxMicroOps) {
-		m := micro{f: readOp, key: w.generation(t.Calls)*w.keys + r.IntN(w.keys)}
+		m := micro{f: readOp, key: w.first + w.generation(t.Calls)*w.keys + r.IntN(w.keys)}
 		if !reads && r.IntN(2) == 0 {
 			m.f, m.value = w.write(), number(uint64((t.Seq*maxMicroOps+i)*maxWorkers+t.Worker+1))
 		}
@@ -138,7 +146,7 @@ func (w *transactions) Final(calls int) (all []workload.Call) {
 	for _, g := range finalSample(w.generation(calls), lastGenerations) {
 		var ops []micro
 		for i := range w.keys {
-			ops = append(ops, micro{f: readOp, key: g*w.keys + i})
+			ops = append(ops, micro{f: readOp, key: w.first + g*w.keys + i})
 		}
 		all = append(all, callTxn(ops))
 	}

@@ -43,7 +43,7 @@ func NewWR(keys int) (workload.Workload, error) {
 	if err := checkKeys(keys, "registers"); err != nil {
 		return nil, err
 	}
-	return &registers{transactions{registerObject{}, keys, registerWrites}}, nil
+	return &registers{transactions{object: registerObject{}, keys: keys, writes: registerWrites}}, nil
 }
 
 func (*registers) Needs() []capability.Name { return []capability.Name{capability.TxnRegister} }
