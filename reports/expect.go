@@ -115,7 +115,8 @@ func (e Expectation) unnamed(candidates []string) []string {
 // if the status is Unknown or NotRun, and for a planted bug that was missed.
 //
 // A violation that the expectation forbids fails the run, however it ended. A run in which a server exited does not
-// pass, unless it found the bug that was planted in that server. A run that was cut short counts as not run.
+// pass, unless it found the bug that was planted in that server. Nor does a run that an error ended, unless it
+// found its planted bug during the launch. A run that was cut short counts as not run.
 func (e Expectation) Judge(s Summary, trouble string) (status Status, reason checking.Reason, why string) {
 	mustFind := e.Violation() // without an expectation, a miss is only unknown
 	if e == "" && s.Bug != "" {
@@ -124,11 +125,12 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	mismatch := e.mismatch(s)
 	invalid := s.Verdict == checking.Invalid
 	foundPlanted := s.Bug != "" && e.Violation() && mismatch == "" && !s.CutShort
+	brokeLaunch := foundPlanted && s.Had != nil && s.Had.Load == 0 // as two leaders of the first term can
 
 	switch {
 	case e.forbids(s):
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
-	case trouble != "":
+	case trouble != "" && !brokeLaunch:
 		return Broken, "", "the run ended early: " + trouble
 	case invalid && mismatch != "" && !s.CutShort && s.Shortened == "":
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())

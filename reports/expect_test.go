@@ -2,6 +2,7 @@ package reports
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -184,4 +185,24 @@ func TestAUsersCheckerOfRaftsRulesIsIgnoredToo(t *testing.T) {
 	require.NotEmpty(t, Expectation("invalid:linear").Unmet(s))
 	s.Subjects = Run{Results: []checking.Result{{Checker: "own", Subject: checking.RaftRules}}}.subjects()
 	require.Empty(t, Expectation("invalid:linear").Unmet(s))
+}
+
+func TestOnlyAPlantedBugThatWasFoundExcusesAFailedLaunch(t *testing.T) {
+	for _, c := range []struct {
+		bug    string
+		expect Expectation
+		load   time.Duration
+		want   Status
+	}{
+		{"two-votes", "finds:leader/double-leader", 0, Passed},
+		{"two-votes", "finds:leader/double-leader", time.Second, Broken},
+		{"two-votes", "finds:linear/stale-read", 0, Broken},
+		{"", "finds:leader/double-leader", 0, Broken},
+	} {
+		s := Summary{
+			Verdict: checking.Invalid, Bug: c.bug, Signatures: []string{"leader/double-leader"}, Had: &Conditions{Load: c.load},
+		}
+		status, _, _ := c.expect.Judge(s, "the cluster does not serve")
+		require.Equal(t, c.want, status, "%+v", c)
+	}
 }

@@ -298,12 +298,15 @@ func (f *runFlags) judge(stderr io.Writer, o sunder.Outcome, err error) error {
 		trouble = err.Error()
 	}
 	status, reason, _ := f.spec.Expect.Judge(o.Summary, trouble)
-	if status == reports.Passed || status == reports.Broken {
+	if status == reports.Broken {
 		return err
 	}
 
-	if err != nil { // a forbidden violation takes precedence over other errors
+	if err != nil { // the violation takes precedence over other errors
 		printError(stderr, err)
+	}
+	if status == reports.Passed {
+		return nil
 	}
 	printError(stderr, fmt.Errorf("not as expected (%s): %s", f.spec.Expect, f.spec.Expect.Unmet(o.Summary)))
 	if status == reports.Failed && reason != checking.BugMissed {
