@@ -10,7 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/migrate"
 )
 
-// Totals is what some runs of one server have shown. A run that is expected to find a violation counts only in Expected.
+// Totals is what some runs of one server have shown.
 type Totals struct {
 	Server string `json:"server"`          // the target, with its version and its planted bugs
 	Runs   int    `json:"runs,omitempty"`  // the number of runs
@@ -23,7 +23,8 @@ type Totals struct {
 	ConfirmedKeys int `json:"confirmed_keys,omitempty"`
 	// Terms counts the terms that had a leader, in the runs in which none had two.
 	Terms int `json:"terms,omitempty"`
-	// Partitions, Crashes and PowerFailures count the confirmed faults with that impact. A crash keeps unsynced data.
+	// Partitions, Crashes and PowerFailures count the confirmed faults with that impact. A power failure does not also
+	// count as a crash.
 	Partitions    int `json:"partitions,omitempty"`
 	Crashes       int `json:"crashes,omitempty"`
 	PowerFailures int `json:"power_failures,omitempty"`
@@ -33,7 +34,9 @@ type Totals struct {
 	Starved int `json:"starved,omitempty"`
 	// Gaps counts the runs by what they did not test.
 	Gaps map[string]int `json:"gaps,omitempty"`
-	// Expected counts the runs that found a violation as they had to, by its class.
+	// Controls counts the runs that had to find a violation, and Expected those that did, by its signature. A control
+	// counts in the other fields only if it found another violation in a server without planted bugs.
+	Controls int            `json:"controls,omitempty"`
 	Expected map[string]int `json:"expected,omitempty"`
 }
 

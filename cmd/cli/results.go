@@ -94,14 +94,14 @@ func display(cmd *cobra.Command, dir string, format cmdline.Format) func(record.
 	}
 }
 
-// displayChanges is like display, but leaves out the rows that have not changed. It prints nothing more than warnings
-// if no row has, and the outcomes that did not pass for other reasons are those of the last night. But test cases
-// that tested nothing always get a line, or a dead job would be as silent as a green one.
+// displayChanges is like display, but leaves out the rows that have not changed. Test cases that did not pass, and have
+// no finding, get only one line if they are those of the last night. Without it, a dead job would be as silent as a
+// green one.
 func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Suite) func(record.Result) {
 	troubles := func(s reports.Suite) (all []string) {
 		for _, o := range s.Outcomes {
 			if o.Status != reports.Passed && (o.Status != reports.Failed || o.Signatures == "") {
-				all = append(all, cmp.Or(o.ID, o.Name), string(o.Status))
+				all = append(all, cmp.Or(o.ID, o.Name)+" "+string(o.Status))
 			}
 		}
 		return all
@@ -109,27 +109,14 @@ func displayChanges(cmd *cobra.Command, memoryDir string, last reports.Suite) fu
 	return func(r record.Result) {
 		warnOf(cmd.ErrOrStderr(), r.Suite)
 		r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f reports.SuiteFinding) bool { return !f.Changed })
-		switch untested := countUntested(r.Suite); {
-		case len(r.Findings) > 0 || !slices.Equal(troubles(r.Suite), troubles(last)):
+		switch tonight := troubles(r.Suite); {
+		case len(r.Findings) > 0 || !slices.Equal(tonight, troubles(last)):
 			printOutcomes(cmd.OutOrStdout(), memoryDir, r.Suite)
-		case untested > 0:
-			console.New(cmd.OutOrStdout()).Linef("%s: %d of %s again tested nothing; see %s", r.Name, untested,
+		case len(tonight) > 0:
+			console.New(cmd.OutOrStdout()).Linef("%s: %d of %s again proved nothing; see %s", r.Name, len(tonight),
 				prose.Count(len(r.Outcomes), "test case"), filepath.Join(memoryDir, reports.IndexFile))
 		}
 	}
-}
-
-// countUntested counts the test cases without a verdict. Unknown ones count if no server got a verdict at all.
-func countUntested(s reports.Suite) int {
-	judgesServer := func(o reports.Outcome) bool {
-		hasVerdict := o.Status == reports.Passed || o.Status == reports.Failed
-		return hasVerdict && !reports.Expectation(o.Expect).Violation()
-	}
-	n := s.Count(reports.Broken) + s.Count(reports.NotRun)
-	if !slices.ContainsFunc(s.Outcomes, judgesServer) {
-		n += s.Count(reports.Unknown)
-	}
-	return n
 }
 
 func warnOf(w io.Writer, s reports.Suite) {

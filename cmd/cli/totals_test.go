@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -46,7 +48,9 @@ func TestANightThatTestedNothingIsNeverSilent(t *testing.T) {
 		"one server cannot be built": {[]reports.Outcome{passed, broken}, 1},
 		"no time":                    {[]reports.Outcome{{Name: "e", Status: reports.NotRun}}, 1},
 		"only a control has run":     {[]reports.Outcome{control, unknown}, 1},
-		"one run is unknown again":   {[]reports.Outcome{passed, unknown}, 0},
+		"one run is unknown again":   {[]reports.Outcome{passed, unknown}, 1},
+		"a control misses again":     {[]reports.Outcome{passed, {Name: "f", Status: reports.Failed, Expect: "invalid"}}, 1},
+		"the same finding":           {[]reports.Outcome{{Name: "g", Status: reports.Failed, Signatures: "linear/stale-read"}}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("GITHUB_ACTIONS", "")
@@ -79,4 +83,22 @@ func TestAControlSaysWhyItFails(t *testing.T) {
 		require.Contains(t, test.About.Lesson, want, flags)
 		require.Equal(t, want == "", test.About.Lesson == "", flags)
 	}
+}
+
+// The built-in Raft has one key space for lists and registers, so shared keys made a correct cluster invalid.
+func TestWorkloadsOfTransactionsUseDifferentKeys(t *testing.T) {
+	test, ok := app{Catalogue: Default()}.describe([]string{"--target=raft", "--workload=append,wr"})
+	require.True(t, ok)
+	usedBy := map[string]string{}
+	for _, w := range test.Workloads {
+		for _, call := range w.Workload.(workload.Finalizer).Final(1000) {
+			var ops [][]json.RawMessage
+			require.NoError(t, json.Unmarshal(call.Value, &ops))
+			for _, op := range ops {
+				require.Empty(t, usedBy[string(op[1])])
+				usedBy[string(op[1])] = w.Name
+			}
+		}
+	}
+	require.NotEmpty(t, usedBy)
 }

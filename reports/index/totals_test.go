@@ -13,11 +13,11 @@ import (
 
 func TestTheAnswerOfASuiteIsItsWorst(t *testing.T) {
 	for want, other := range map[string]reports.Answers{
-		"yes, in 3 of 3 runs":                         {Yes: 1},
-		"yes, in 3 of 3 runs (1 with known API bugs)": {Yes: 1, Tolerated: 1},
-		"yes, in 2 of 3 runs":                         {},
-		"unknown in 1 of 3 runs, and yes in 2":        {Unknown: 1},
-		"NO in 1 of 3 runs":                           {No: 1},
+		"yes, in 3 of 3 runs": {Yes: 1},
+		"yes, in 3 of 3 runs (1 also met a known, tolerated bug of the API)": {Yes: 1, Tolerated: 1},
+		"yes, in 2 of 3 runs":                  {},
+		"unknown in 1 of 3 runs, and yes in 2": {Unknown: 1},
+		"NO in 1 of 3 runs":                    {No: 1},
 	} {
 		lines := view.Totals(reports.Suite{Totals: []reports.Totals{
 			{Server: "etcd", Runs: 2, Linearizable: reports.Answers{Yes: 2}}, {Server: "raft", Runs: 1, Linearizable: other},
@@ -35,7 +35,7 @@ func TestThePageAndTheSummaryHaveTheSameTotals(t *testing.T) {
 		Totals: []reports.Totals{{
 			Server: "<i>store", Runs: 2, Linearizable: yes, OneLeader: yes, Keys: 31, ConfirmedKeys: 30, Terms: 41,
 			Partitions: 51, Crashes: 61, PowerFailures: 71, OtherFaults: map[string]int{"pause": 81}, Starved: 1,
-			Gaps: map[string]int{"No <i>clock faults.": 2}, Expected: map[string]int{"stale read": 1},
+			Gaps: map[string]int{"No <i>clock faults.": 2}, Controls: 2, Expected: map[string]int{"linear/stale-read": 1},
 		}},
 	}
 	var b strings.Builder
@@ -46,7 +46,7 @@ func TestThePageAndTheSummaryHaveTheSameTotals(t *testing.T) {
 		require.NotContains(t, text, "<i>")
 		shown, folded, _ := strings.Cut(html.UnescapeString(text), "<details")
 		for _, fact := range []string{
-			"<i>store", "30 of 31", "41 terms", "51", "61", "71", "81 pause", "1 stale read", "1 of 2 runs of", "No <i>clock faults",
+			"<i>store", "30 of 31", "41 terms", "51", "61", "71", "81 pause", "2 more runs had to find a violation, and 1 did: 1 linear/stale-read", "1 of 2 runs of", "No <i>clock faults",
 		} {
 			require.Contains(t, shown, fact)
 		}

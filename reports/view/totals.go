@@ -59,6 +59,10 @@ func totalsOf(s reports.Suite) *totals {
 		t.Properties = properties(t.Servers)
 	}
 	t.Remarks = remarks(s.Totals)
+	if n := s.Count(reports.Broken) + s.Count(reports.NotRun); n > 0 {
+		text := Count(n, "test case") + " had an error or did not run"
+		t.Remarks = append(t.Remarks, reports.Line{Label: "missing", Text: text})
+	}
 	violations := sum(t.Servers, func(t reports.Totals) int { return t.Linearizable.No + t.OneLeader.No })
 	if violations > 0 && s.Worst() == reports.Passed {
 		text := "the job passed because a ticket, a known bug, the base or an expectation covers each violation"
@@ -104,7 +108,7 @@ func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) strin
 	}
 	text := fmt.Sprintf("yes, in %d of %s", yes, runs)
 	if tolerated := sum(all, func(t reports.Totals) int { return of(t).Tolerated }); tolerated > 0 {
-		text += fmt.Sprintf(" (%d with known API bugs)", tolerated)
+		text += fmt.Sprintf(" (%d also met a known, tolerated bug of the API)", tolerated)
 	}
 	return text
 }
@@ -112,15 +116,15 @@ func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) strin
 func remarks(all []reports.Totals) (lines []reports.Line) {
 	others := map[string]int{}
 	expected := map[string]int{}
-	controls := 0
+	found := 0
 	var starved []string
 	for _, t := range all {
 		for family, n := range t.OtherFaults {
 			others[family] += n
 		}
-		for class, n := range t.Expected {
-			expected[class] += n
-			controls += n
+		for signature, n := range t.Expected {
+			expected[signature] += n
+			found += n
 		}
 		if t.Starved > 0 {
 			starved = append(starved, fmt.Sprintf("%d of %s of %s", t.Starved, Count(t.Runs, "run"), t.Server))
@@ -130,9 +134,9 @@ func remarks(all []reports.Totals) (lines []reports.Line) {
 	if len(others) > 0 {
 		lines = append(lines, reports.Line{Label: "other faults", Text: listCounts(others)})
 	}
-	if len(expected) > 0 {
-		text := fmt.Sprintf("%s had to fail, and did: %s", Count(controls, "other run"), listCounts(expected))
-		lines = append(lines, reports.Line{Label: "controls", Text: text})
+	if controls := sum(all, func(t reports.Totals) int { return t.Controls }); controls > 0 {
+		text := fmt.Sprintf("%s had to find a violation, and %d did", Count(controls, "more run"), found)
+		lines = append(lines, reports.Line{Label: "controls", Text: strings.TrimSuffix(text+": "+listCounts(expected), ": ")})
 	}
 	if starved != nil {
 		text := prose.List(starved) + " lacked CPU time, which excuses slow and missing answers"

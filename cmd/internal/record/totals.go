@@ -17,16 +17,32 @@ const (
 	onlyRepeats = "These totals leave out the violations that repeats of findings showed."
 )
 
-// totalsOf returns what a run adds to the totals. A violation that it had to find says nothing about its server.
+// totalsOf returns what a run adds to the totals. A violation that it had to find says nothing about its server, but
+// any other one does, unless the server has a planted bug.
 func totalsOf(s reports.Summary, expect reports.Expectation, status reports.Status) *reports.Totals {
-	if !expect.Violation() {
+	if !expect.Violation() || s.Totals == nil {
 		return s.Totals
 	}
-	t := &reports.Totals{Server: s.Target}
-	if status == reports.Passed && s.Story != nil {
-		t.Expected = map[string]int{string(s.Story.Class): 1}
+	var expected, others []string
+	for _, signature := range s.Signatures {
+		alone := s
+		alone.Signatures = []string{signature}
+		if status == reports.Passed && expect.Unmet(alone) == "" {
+			expected = append(expected, signature)
+		} else {
+			others = append(others, signature)
+		}
 	}
-	return t
+
+	t := reports.Totals{Server: s.Totals.Server}
+	if others != nil && s.Bug == "" {
+		t = *s.Totals
+	}
+	t.Controls = 1
+	if expected != nil {
+		t.Expected = map[string]int{expected[0]: 1}
+	}
+	return &t
 }
 
 // totals has the sums by server.
@@ -36,7 +52,7 @@ type totals map[string]*reports.Totals
 func (all totals) add(a Attempt) {
 	e := a.End
 	switch {
-	case e.Server == "", a.Carried, e.Status == reports.NotRun:
+	case e.Server == "", a.Carried, e.Status == reports.NotRun, e.Unfinished:
 	case a.Role == Repeat || a.Role == Replay: // their number and their load depend on the findings
 		if len(e.Violations) > 0 && e.Totals != nil {
 			all.addTotals(reports.Totals{Server: e.Totals.Server, Gaps: map[string]int{onlyRepeats: 1}})
@@ -64,6 +80,7 @@ func (all totals) addTotals(t reports.Totals) {
 	sum.Crashes += t.Crashes
 	sum.PowerFailures += t.PowerFailures
 	sum.Starved += t.Starved
+	sum.Controls += t.Controls
 	sum.OtherFaults = addCounts(sum.OtherFaults, t.OtherFaults)
 	sum.Gaps = addCounts(sum.Gaps, t.Gaps)
 	sum.Expected = addCounts(sum.Expected, t.Expected)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/reports"
-	"github.com/sunder-dev/sunder/reports/story"
 )
 
 func TestTotals(t *testing.T) {
@@ -31,7 +31,15 @@ func TestTotals(t *testing.T) {
 	alsoInBase.Role = OfSearch
 	alsoInBase.End = new(End{Violations: hit.End.Violations, Totals: &invalid, Excused: attempt(OfSearch, reports.Passed, nil).End}.
 		Without(map[string]bool{"linear/stale-read": true}))
-	control := reports.Summary{Target: "etcd", Totals: &invalid, Story: &story.Story{Class: story.StaleRead}}
+	control := reports.Summary{
+		Verdict: checking.Invalid, Totals: &invalid, Violated: []string{"linear"}, Signatures: []string{"linear/stale-read"},
+	}
+	twoViolations := control
+	twoViolations.Signatures = []string{"linear/stale-read", "log/panic"}
+	planted := twoViolations
+	planted.Bug = "bug"
+	replaced := attempt(OfCase, reports.Broken, &valid)
+	replaced.End.Unfinished = true
 
 	for name, c := range map[string]struct {
 		attempts []Attempt
@@ -45,12 +53,21 @@ func TestTotals(t *testing.T) {
 		"an earlier release":  {[]Attempt{attempt(OfCase, reports.Passed, nil)}, []reports.Totals{{Server: "etcd", Runs: 1, Gaps: map[string]int{notRecorded: 1}}}},
 		"a control": {
 			[]Attempt{attempt(OfCase, reports.Passed, totalsOf(control, "invalid:linear", reports.Passed))},
-			[]reports.Totals{{Server: "etcd", Expected: map[string]int{string(story.StaleRead): 1}}},
+			[]reports.Totals{{Server: "etcd", Controls: 1, Expected: map[string]int{"linear/stale-read": 1}}},
 		},
 		"a control with the wrong violation": {
 			[]Attempt{attempt(OfCase, reports.Failed, totalsOf(control, "invalid:mutex", reports.Failed))},
-			[]reports.Totals{{Server: "etcd"}},
+			[]reports.Totals{{Server: "etcd", Controls: 1, Runs: 1, Linearizable: invalid.Linearizable}},
 		},
+		"a control with a further violation": {
+			[]Attempt{attempt(OfCase, reports.Passed, totalsOf(twoViolations, "finds:log/panic", reports.Passed))},
+			[]reports.Totals{{Server: "etcd", Controls: 1, Expected: map[string]int{"log/panic": 1}, Runs: 1, Linearizable: invalid.Linearizable}},
+		},
+		"a planted bug with a further violation": {
+			[]Attempt{attempt(OfCase, reports.Passed, totalsOf(planted, "finds:log/panic", reports.Passed))},
+			[]reports.Totals{{Server: "etcd", Controls: 1, Expected: map[string]int{"log/panic": 1}}},
+		},
+		"an attempt that is made again": {[]Attempt{replaced}, nil},
 		"a run that passes despite a violation": {
 			[]Attempt{attempt(OfCase, reports.Passed, totalsOf(control, "lacks:log/panic", reports.Passed))},
 			[]reports.Totals{invalid},
