@@ -51,8 +51,8 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 	if !notes.Test.Has(history.ImpliedClaims) {
 		return checkClaims(b, notes)
 	}
-	why := "a member runs several Raft groups, each with its own terms"
-	if !severalGroups(notes) {
+	why := "the members run several Raft groups, each with its own terms"
+	if !severalGroups(notes) && len(checkutil.RaftGroups(notes)) <= 1 {
 		if r := checkClaims(b, notes); r.Verdict != checking.Unknown {
 			return r
 		}

@@ -122,3 +122,19 @@ func BenchmarkLeader(b *testing.B) {
 	}
 	b.ReportMetric(observations*float64(b.N)/b.Elapsed().Seconds(), "observations/s")
 }
+
+func TestImpliedClaimsOfGroupsThatNeverTalk(t *testing.T) {
+	for follower, want := range map[string]string{"n4": "unchecked", "n3": "invalid"} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{
+			Nodes: []string{"n1", "n2", "n3", "n4"}, Traits: map[history.Trait]bool{history.ImpliedClaims: true},
+		})
+		checktest.AddNote(t, h, 0, history.Controller, history.FTap, "", history.Tap{Protocol: "p"})
+		for from, to := range map[string]string{"n1": "n3", "n2": follower} {
+			checktest.AddNote(t, h, 1, history.Observer, history.FClaim, from, history.Claim{Term: 2, Source: "log"})
+			checktest.AddNote(t, h, 1, history.Observer, history.FMessage, from,
+				history.Message{Type: history.MessageHeartbeat, To: to, Term: 2})
+		}
+		require.Equal(t, want, checktest.Check(t, "leader", h).Status())
+	}
+}

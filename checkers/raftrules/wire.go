@@ -75,10 +75,10 @@ func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 			"no connection to the peer port carried messages of %s: check the target's Raft protocol, or use "+
 				"--no-tap", prose.Quote(tap.Protocol))
 	}
-	r := newRaftRules(b, notes)
-	for m := range checkutil.Budgeted(b, 2*checkutil.NoteBytes, slices.Values(notes.Messages)) {
-		r.checkMessage(m)
+	if groups := checkutil.RaftGroups(notes); len(groups) > 1 {
+		return checkGroups(b, notes, groups)
 	}
+	r := applyRules(b, notes, notes.Messages)
 	tally := checking.NewTally(len(notes.Messages), "recorded message", r.excuses.Take())
 	rest := tally.Passf("%s", r.coverage())
 	switch blind := r.blindShare(h.End()); {
@@ -93,6 +93,27 @@ func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 		rest = partial(rest)
 	}
 	return checking.Combine(rest, r.found...)
+}
+
+func applyRules(b *budget.Budget, notes *history.Notes, messages []wireNote) *raftRules {
+	r := newRaftRules(b, notes)
+	for m := range checkutil.Budgeted(b, 2*checkutil.NoteBytes, slices.Values(messages)) {
+		r.checkMessage(m)
+	}
+	return r
+}
+
+// checkGroups checks each Raft group on its own. That finds violations, but is no pass: the tap chooses the messages to
+// record as if there were one group.
+func checkGroups(b *budget.Budget, notes *history.Notes, groups [][]wireNote) checking.Result {
+	var found []checking.Violation
+	for _, messages := range groups {
+		for _, v := range applyRules(b, notes, messages).found {
+			found = checkutil.Group(found, v)
+		}
+	}
+	return checking.Combine(partial(checking.Uncheckedf("the members form %d Raft groups, whose logs and commits "+
+		"cannot be checked; if they must form one, set the target file's field raft.all_vote", len(groups))), found...)
 }
 
 // blindShare returns the share of the load that losses of the tap affect. The tally cannot show it, because a long term

@@ -23,11 +23,15 @@ type tapHistory struct {
 }
 
 func newTapHistory(t *testing.T, tap history.Tap, traits ...history.Trait) *tapHistory {
-	w := &tapHistory{t: t, tap: tap, started: map[string]time.Duration{}}
 	test := history.Test{Version: 1, Nodes: []string{"n1", "n2", "n3"}, Checkers: []string{"wire"}}
 	for _, trait := range traits {
 		test.Traits = map[history.Trait]bool{trait: true}
 	}
+	return newTapHistoryOf(t, tap, test)
+}
+
+func newTapHistoryOf(t *testing.T, tap history.Tap, test history.Test) *tapHistory {
+	w := &tapHistory{t: t, tap: tap, started: map[string]time.Duration{}}
 	w.add(history.Controller, history.Note, history.FTest, "", test)
 	w.add(history.Controller, history.Note, history.FTap, "", tap)
 	w.add(history.Controller, history.Note, history.FPhase, "", history.PhaseLoad)
@@ -519,5 +523,33 @@ func TestHalfOfTheMembersAreNoQuorum(t *testing.T) {
 		r := checktest.Check(t, "wire", h)
 		require.Equal(t, want, r.Verdict, r.Why)
 		require.Equal(t, removed, r.Tally.Excused["missing-voter"] == 1)
+	}
+}
+
+func TestEachRaftGroupHasItsOwnTerms(t *testing.T) {
+	for name, c := range map[string]struct {
+		allVote, majority bool
+		more              [][2]string // heartbeats
+		want              string
+	}{
+		"two groups":               {want: "unchecked"},
+		"two leaders in one":       {more: [][2]string{{"n5", "n4"}}, want: "invalid"},
+		"a message connects them":  {more: [][2]string{{"n1", "n4"}}, want: "invalid"},
+		"all nodes vote":           {allVote: true, want: "invalid"},
+		"any majority must answer": {majority: true, want: "invalid"},
+	} {
+		w := newTapHistoryOf(t, history.Tap{Protocol: "p", AllVote: c.allVote}, history.Test{
+			Version: 1, Nodes: []string{"n1", "n2", "n3", "n4", "n5"}, Checkers: []string{"wire"},
+			MajorityServes: c.majority,
+		})
+		w.elect("n1", "n2", 2, 3, 1)
+		w.elect("n3", "n4", 2, 3, 1)
+		for _, beat := range c.more {
+			w.beat(beat[0], beat[1], 2)
+		}
+		r := w.check()
+		require.Equal(t, c.want, r.Status(), name)
+		doubleLeader := func(f checking.Finding) bool { return f.Anomaly.Name == checking.DoubleLeader }
+		require.Equal(t, c.want == "invalid", slices.ContainsFunc(r.Findings, doubleLeader), name)
 	}
 }
