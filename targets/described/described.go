@@ -135,8 +135,7 @@ type Description struct {
 	// isolation level. See docs/your-system/target-files.md#promises.
 	Promise string `yaml:"promise"`
 	// Majority is true if any majority of the members must serve while the others are down or cut off. Runs then check
-	// that, and probe the members for each kind of call. It is the default if the file has Raft with "all_vote", or a
-	// known Raft library and Add.
+	// that, and probe the members for each kind of call. It is the default if the file has Raft with "all_vote".
 	Majority *bool `yaml:"majority"`
 
 	dir             string // the file's directory

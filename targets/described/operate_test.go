@@ -160,7 +160,7 @@ func TestAFileSaysWhatItLeavesOut(t *testing.T) {
 	require.Equal(t, "its file lacks the request transfer", few.(target.Adviser).Advice(capability.MoveLeader))
 	require.Contains(t, few.(target.Adviser).Advice(capability.ReplaceMember), "add, and remove")
 
-	all := placedTarget(t, operated+"log_kept: 9\nraft: {protocol: hashicorp/raft}")
+	all := placedTarget(t, operated+"log_kept: 9\nraft: {protocol: hashicorp/raft, all_vote: true}")
 	require.Empty(t, all.(target.UncheckedReporter).Unchecked())
 	require.Empty(t, all.(target.Adviser).Advice(capability.MoveLeader))
 }

@@ -27,7 +27,7 @@ func (t *Target) MajorityServes() bool {
 	if d.Majority != nil {
 		return *d.Majority
 	}
-	return (d.Raft != nil || d.required != "") && d.allVote() && d.Serves != servesByKey
+	return d.allVote() && d.Serves != servesByKey
 }
 
 // checkMajority refuses the promise for a sharded system, in which each key has its own replicas.

@@ -23,8 +23,8 @@ type Raft struct {
 	Prefix string `yaml:"prefix"`
 	// NoSync is true if members do not sync their logs, or keep them outside their data directories.
 	NoSync bool `yaml:"no_sync"`
-	// AllVote is true if all nodes are voters once they have joined. Only then are quorums checked. The request "add"
-	// implies it.
+	// AllVote is true if all nodes form one Raft group, and each is a voter from the moment that it joins. Only then
+	// are quorums checked.
 	AllVote bool `yaml:"all_vote"`
 }
 
@@ -98,10 +98,9 @@ func (d *Description) logs() *libraries.Logs {
 // tapped reports whether the members' messages are read. etcd's library has no transport of its own.
 func (d *Description) tapped() bool { return d.Raft != nil || d.library() == target.HashicorpRaft }
 
-// allVote reports whether every member is a voter once it has joined.
-func (d *Description) allVote() bool {
-	return d.Raft != nil && d.Raft.AllVote || d.offers(requestAdd)
-}
+// allVote reports whether the file states that every member is a voter. The request add does not imply that, because
+// members may join in another way at the launch.
+func (d *Description) allVote() bool { return d.Raft != nil && d.Raft.AllVote }
 
 func (d *Description) raftWire() target.RaftWire {
 	if !d.tapped() {
@@ -131,7 +130,7 @@ func (t *Target) Traits() map[history.Trait]bool {
 	if d.library() == "" {
 		return nil
 	}
-	votersFromStart := d.Raft != nil && d.Raft.AllVote && d.Start != startInOrder
+	votersFromStart := d.allVote() && d.Start != startInOrder
 	return map[history.Trait]bool{
 		history.ImpliedClaims:    d.Claim == "" && d.claim != nil,
 		history.ImpliedTransport: d.Raft == nil && d.tapped(),

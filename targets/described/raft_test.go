@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -32,8 +33,9 @@ func TestTheLibraryIsKnown(t *testing.T) {
 		"no status":    {hashicorp, "", []string{"wire"}, []history.Trait{history.ImpliedTransport}, false},
 		"members that join": {
 			hashicorp, status + "add: {method: PUT, path: /}\nremove: {method: PUT, path: /}", []string{"leader", "wire"},
-			[]history.Trait{history.ImpliedClaims, history.ImpliedTransport}, true,
+			[]history.Trait{history.ImpliedClaims, history.ImpliedTransport}, false,
 		},
+		"stated voters": {"", "raft: {protocol: hashicorp/raft, all_vote: true}", []string{"wire"}, nil, true},
 		"the field": {
 			"", status + "raft: {protocol: hashicorp/raft}\nmajority: true", []string{"leader", "wire"},
 			[]history.Trait{history.ImpliedClaims}, false,
@@ -54,6 +56,10 @@ func TestTheLibraryIsKnown(t *testing.T) {
 			require.Equal(t, c.checkers, system.(target.CheckerSelector).Checkers())
 			wire := system.(target.Tappable).RaftWire()
 			require.Equal(t, c.allVote, wire.AllVote)
+			unchecked := strings.Join(system.(target.UncheckedReporter).Unchecked(), "; ")
+			require.Equal(t, wire.Protocol != "" && !c.allVote, strings.Contains(unchecked, "(raft.all_vote)"))
+			promised := c.allVote || strings.Contains(c.fields, "majority")
+			require.Equal(t, promised, system.(target.MajorityServer).MajorityServes())
 			require.Equal(t, slices.Contains(c.traits, history.ImpliedTransport), wire.NoSync)
 			for _, trait := range []history.Trait{history.ImpliedClaims, history.ImpliedTransport} {
 				require.Equal(t, slices.Contains(c.traits, trait), system.(target.TraitReporter).Traits()[trait], trait)

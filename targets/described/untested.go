@@ -34,6 +34,7 @@ func (t *Target) Unchecked() []string {
 	note(hasRequests && d.Majority == nil && !t.MajorityServes(), "a bare majority (majority)")
 	note(usesRaft && d.library() == "", "Raft's messages (raft)")
 	note(d.Raft == nil && d.tapped() && !d.Volatile, "syncs of Raft's log (raft)")
+	note(d.tapped() && !d.allVote(), "the quorums of elections and commits (raft.all_vote)")
 	if missing == nil {
 		return nil
 	}

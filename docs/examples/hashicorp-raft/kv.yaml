@@ -20,4 +20,4 @@ snapshot: {method: POST, path: /snapshot}
 add: {method: POST, path: '/join?id={{.Node}}&addr={{.Addr "peer"}}'}
 remove: {method: POST, path: "/remove?id={{.Node}}"}
 log_kept: 200
-raft: {protocol: hashicorp/raft}
+raft: {protocol: hashicorp/raft, all_vote: true}
