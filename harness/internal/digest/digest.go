@@ -47,7 +47,7 @@ type Output interface {
 //   - every request for a vote, granted vote and snapshot
 //   - the first message of each process in each higher term, and the first of each leader of a term
 //   - in each term, the first two commit indices within the log that the leader was elected with, and of the later
-//     ones the first with the fewest acknowledgements
+//     ones the first with the fewest acknowledgements, and one a second that lacks a majority
 //   - a node's highest acknowledgement, before it votes, asks for votes or returns to a lower term
 //   - both copies of an entry that differ, once for each term
 //   - for each follower and term, the first acknowledgement after a sync, the first without a sync, the first after
@@ -97,12 +97,13 @@ type term struct {
 // peer is what a digest remembers about a node in a term.
 type peer struct {
 	// As a candidate and leader.
-	candidate, led bool
-	last           uint64   // the last index in its request for votes
-	inherited      []uint64 // the recorded commit indices up to last
-	commit         uint64   // its highest commit index
-	holders        int      // the fewest holders of a recorded commit index beyond last, or 0
-	announced      uint64   // the highest commit index in any of its appends
+	led       bool
+	last      uint64    // the last index in its request for votes; 0 for a founder, which asks for none
+	inherited []uint64  // the recorded commit indices up to last
+	commit    uint64    // its highest commit index
+	holders   int       // the holders of the last recorded commit index beyond last, or 0
+	recorded  time.Time // when the last such commit index was sent
+	announced uint64    // the highest commit index in any of its appends
 
 	// As a voter and follower.
 	asked   time.Time // when it was first asked for its vote
@@ -228,7 +229,7 @@ func (d *Digest) lack(m Message) {
 func (d *Digest) request(t *term, m Message) {
 	d.recordAcked(d.nodes[m.From])
 	candidate, voter := &t.peers[m.From], &t.peers[m.To]
-	candidate.candidate, candidate.last = true, m.Index
+	candidate.last = m.Index
 	if voter.asked.IsZero() {
 		voter.asked = m.Sent
 		// A process that was in a lower term cannot have found a vote for this term on its disk.
@@ -356,7 +357,7 @@ func (d *Digest) lead(t *term, m Message, note *history.Message) (keep bool) {
 			d.out.Committed(d.nodes[m.From].name)
 		}
 		// A deposed leader of hashicorp/raft may send what it has learned from its successor.
-		return m.Term == d.highest && leader.candidate && d.committed(t, m, note) || keep
+		return m.Term == d.highest && d.committed(t, m, note) || keep
 	}
 	return keep
 }
@@ -382,10 +383,13 @@ func (d *Digest) committed(t *term, m Message, note *history.Message) (keep bool
 			holders++
 		}
 	}
-	if leader.holders != 0 && holders >= leader.holders {
+	// A minority may commit while the others are still joining. That must not hide one that does so later.
+	minorityAgain := 2*holders <= len(d.nodes) && m.Sent.Sub(leader.recorded) >= time.Second
+	if leader.holders != 0 && holders >= leader.holders && !minorityAgain {
 		return false
 	}
 	leader.holders = holders
+	leader.recorded = m.Sent
 	for node, n := range d.nodes {
 		if holds(node) {
 			note.Holders = append(note.Holders, n.name)

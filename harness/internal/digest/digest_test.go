@@ -224,6 +224,22 @@ func TestCommitIndices(t *testing.T) {
 	require.Equal(t, []string{"1 []", "2 []", "4 [n1 n2 n3]", "5 [n1 n2]", "7 [n1]"}, got)
 }
 
+func TestAFounderThatCommitsAloneAgain(t *testing.T) {
+	c := elected()
+	start := c.tick()
+	for i, after := range []time.Duration{0, time.Millisecond, 5 * time.Second} {
+		c.Message(Message{
+			Type: history.MessageAppend, From: n1, To: n2, Term: 3, Commit: uint64(10 + i), // it asked for no vote
+			Sent: start.Add(after), Opened: start,
+		})
+	}
+	var got []string
+	for _, m := range c.only(history.MessageAppend) {
+		got = append(got, fmt.Sprint(m.Commit, m.Holders))
+	}
+	require.Equal(t, []string{"10 [n1]", "12 [n1]"}, got)
+}
+
 func TestEntriesThatDiffer(t *testing.T) {
 	first := history.Entry{Index: 4, Term: 2, PrevTerm: 1, Sum: 7}
 	for name, test := range map[string]struct {
