@@ -23,6 +23,8 @@ type Injected struct {
 	Standing // a [fault.Active], under the field name that was released
 	// Unseen says why the fault is unconfirmed, or is nil if it is confirmed. It may be in effect either way.
 	Unseen error
+	// Acknowledged says that the fault is a request whose effect has not been observed.
+	Acknowledged bool
 }
 
 // Ready returns a channel that is closed once the cluster serves and faults can be injected.
@@ -32,7 +34,7 @@ func (i *Interactive) Ready() <-chan struct{} { return i.driver.Ready }
 // healed after that time.
 func (i *Interactive) Inject(l fault.Stream, hold time.Duration) (Injected, error) {
 	r, err := i.driver.Inject(l, hold)
-	return Injected{r.Active, r.Unconfirmed}, err
+	return Injected{r.Active, r.Unconfirmed, r.Acknowledged}, err
 }
 
 // Heal heals the faults with the given IDs, or all faults if no ID is given, and returns those that it healed. A heal

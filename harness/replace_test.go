@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -262,6 +263,84 @@ func TestANewMemberWithTheOldID(t *testing.T) {
 			require.NoError(t, in.Heal(t.Context()))
 			require.Equal(t, []bool{true, id == "old"}, target.wiped)
 			require.Equal(t, node.Names(3), c.Members())
+		})
+	}
+}
+
+// relay is a target that logs its changes of members, or not, and whose removals may do nothing or fail.
+type relay struct {
+	*harnesstest.Fake
+	logs, removes, refuses bool
+	outputs                map[string]io.Writer
+}
+
+func (r *relay) Launch(ctx context.Context, spec node.Spec, output io.Writer) (node.Node, error) {
+	if r.logs {
+		_, _ = io.WriteString(output, "+\n")
+	}
+	if spec.Name == "n1" {
+		r.outputs[spec.Name] = output
+	}
+	return r.Fake.Launch(ctx, spec, output)
+}
+
+func (*relay) MembersAfter(line []byte, before int) (int, bool) {
+	change := map[string]int{"+": 1, "-": -1}[strings.TrimSpace(string(line))]
+	return before + change, change != 0
+}
+
+func (r *relay) RemoveMember(ctx context.Context, asked node.Node, m node.Member) error {
+	switch {
+	case r.refuses:
+		return errors.New("there is no leader")
+	case !r.removes:
+		return nil
+	case r.logs:
+		_, _ = io.WriteString(r.outputs["n1"], "-\n")
+	}
+	return r.Fake.RemoveMember(ctx, asked, m)
+}
+
+func (r *relay) AddMember(ctx context.Context, asked node.Node, m node.Member) error {
+	if !r.removes {
+		return nil
+	}
+	return r.Fake.AddMember(ctx, asked, m)
+}
+
+func TestADiskIsErasedOnlyAfterARemoval(t *testing.T) {
+	for name, c := range map[string]struct {
+		target                     relay
+		acknowledged, erased, done bool
+	}{
+		"logged":         {relay{logs: true, removes: true}, false, true, true},
+		"no log":         {relay{removes: true}, true, true, true},
+		"without effect": {relay{logs: true}, true, false, true},
+		"refused":        {relay{logs: true, refuses: true}, true, false, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			target := &c.target
+			target.Fake = harnesstest.New(harnesstest.Mistakes{})
+			target.outputs = map[string]io.Writer{}
+			nodes := control.NewCluster(target, target, node.Names(3), func(string) { t.Error("a node exited") })
+			nodes.OnMembers = func([]string) {}
+			defer nodes.Close()
+			require.NoError(t, nodes.Plan(t.Context(), 1))
+			require.NoError(t, nodes.Launch(t.Context(), func(string) io.Writer { return io.Discard }))
+			in := nodes.NewInjection()
+			require.NoError(t, in.Replace(t.Context(), "n2"))
+			outcome, err := in.Summary()
+			require.NoError(t, err)
+			require.Equal(t, c.acknowledged, outcome.Acknowledged, name)
+
+			require.NoError(t, in.Heal(t.Context()))
+			require.NoError(t, target.Ready(t.Context(), nodes.Node("n2")), "%s: the others may need its vote", name)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			require.NoError(t, nodes.Revive(ctx))
+			require.Equal(t, c.erased, len(target.Launched()) > 0, name)
+			require.Equal(t, c.done, len(nodes.Replaced()) == 0, name)
+			require.Equal(t, c.done, nodes.Serving(ctx) == nil, name)
 		})
 	}
 }

@@ -127,6 +127,9 @@ func operate(ctx context.Context, in *fault.Injection, call capability.Name, nod
 		in.DidNot("outcome", outcomes)
 		return fmt.Errorf("no node confirmed the operation: %v", outcomes)
 	}
+	if _, relays := system.(target.RequestRelay); relays {
+		in.OnlyAcknowledged()
+	}
 	in.Saw("outcome", outcomes)
 	return nil
 }

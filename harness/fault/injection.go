@@ -129,6 +129,9 @@ func (in *Injection) DidNot(what string, seen any) { in.impl().DidNot(what, seen
 // in which all faults of a family degraded has not tested that family.
 func (in *Injection) CameTo(lesser string) { in.impl().CameTo(lesser) }
 
+// OnlyAcknowledged records that the fault is a request whose effect was not observed. Reports do not call it confirmed.
+func (in *Injection) OnlyAcknowledged() { in.impl().OnlyAcknowledged() }
+
 // Evidence returns the recorded evidence as a JSON object.
 func (in *Injection) Evidence() (json.RawMessage, error) {
 	summary, err := in.impl().Summary()

@@ -2,6 +2,7 @@ package history
 
 import (
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -130,4 +131,21 @@ func (f Fault) singleFailure(members []string) (FailureKind, string) {
 		return LeaderPartition, isolated[0]
 	}
 	return "", ""
+}
+
+// observeTransfers clears Acknowledged for each transfer after which another member was soon seen to lead.
+func (n *Notes) observeTransfers() {
+	const soon = time.Second
+	sightings := sync.OnceValue(n.leaderSightings)
+	for i := range n.Faults {
+		f := &n.Faults[i]
+		if !f.Acknowledged || !f.Took.Transfer {
+			continue
+		}
+		seen := sightings()
+		next, _ := slices.BinarySearchFunc(seen, f.Index, func(s Said[uint64], i int) int { return s.Index - i })
+		for j := max(next, 1); j < len(seen) && seen[j].At-soon <= f.InForce; j++ {
+			f.Acknowledged = f.Acknowledged && seen[j].Node == seen[j-1].Node
+		}
+	}
 }

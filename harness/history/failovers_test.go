@@ -88,3 +88,24 @@ func TestMaintenance(t *testing.T) {
 	require.True(t, Fault{F: "vacuum", FaultEvent: FaultEvent{Orderly: new(true)}}.Maintenance())
 	require.False(t, Fault{F: "restart", FaultEvent: FaultEvent{Orderly: new(false)}}.Maintenance())
 }
+
+func TestATransferIsObservedIfAnotherMemberLeads(t *testing.T) {
+	for name, c := range map[string]struct {
+		next     string
+		at       time.Duration
+		observed bool
+	}{
+		"another member": {"n2", 3 * time.Second, true},
+		"the same one":   {"n1", 3 * time.Second, false},
+		"much later":     {"n2", time.Minute, false},
+	} {
+		n := Notes{
+			Claims: []Said[Claim]{{1, time.Second, "n1", Claim{Term: 1}}, {9, c.at, c.next, Claim{Term: 2}}},
+			Faults: []Fault{{
+				FaultEvent: FaultEvent{Acknowledged: true}, Index: 5, InForce: 3 * time.Second, Took: Impact{Transfer: true},
+			}},
+		}
+		n.observeTransfers()
+		require.Equal(t, c.observed, !n.Faults[0].Acknowledged, name)
+	}
+}

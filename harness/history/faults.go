@@ -15,7 +15,8 @@ type Fault struct {
 	// Began and InForce are when the injection started and ended, and Healing and Healed the same for the heal. The
 	// time of a step that did not happen is [Never].
 	Began, InForce, Healing, Healed time.Duration
-	// Confirmed says that the fault's effect was observed, and lasted for some time.
+	// Confirmed says that the fault's effect was observed, and lasted for some time. With Acknowledged, only a part of
+	// it was: the request, or the kill that begins a replacement.
 	Confirmed bool
 	// Err says why the fault is unconfirmed, or why its heal failed.
 	Err string
@@ -107,6 +108,7 @@ func (r *noteReader) fault(e Event) error {
 		}
 	case e.F == f.F && outcome && f.InForce == Never && f.Healing == Never && (e.Kind != OK || !v.Nothing):
 		f.InForce, f.Evidence, f.Nothing, f.Lesser, f.Pinned = e.At, v.Evidence, v.Nothing, v.Lesser, v.Pinned
+		f.Acknowledged = v.Acknowledged
 		f.Confirmed = e.Kind == OK
 		if f.Confirmed && !isEvidence(v.Evidence) {
 			f.Confirmed, f.Err = false, "it was recorded as confirmed, but has no evidence"

@@ -44,6 +44,7 @@ func readNotes(h *History) *Notes {
 		}
 	}
 	r.refuteFaults()
+	r.observeTransfers()
 	if load, ok := r.began[PhaseLoad]; r.Test != nil && h.first > 0 && (!ok || h.first-1 < load) {
 		r.Problems = append(r.Problems, Problem{h.first - 1, "a client calls before phase load"})
 	}

@@ -234,6 +234,8 @@ type FaultEvent struct {
 	Nothing bool `json:"nothing,omitempty"`
 	// Lesser names the simpler fault that this one degraded to, if it did.
 	Lesser string `json:"lesser,omitempty"`
+	// Acknowledged says that the fault is a request, whose effect was not observed during the injection.
+	Acknowledged bool `json:"acknowledged,omitempty"`
 	// Pinned has further settings with which a replay repeats what the fault did, by the index of the action and then by
 	// name. Only the outcome of the injection has it.
 	Pinned map[int]map[string]json.RawMessage `json:"pinned,omitempty"`

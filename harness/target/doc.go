@@ -130,6 +130,7 @@
 //	BallastStorer        the fault large-state (LargeState)
 //	LeaderMover          letting each member lead at the end of a run
 //	MembershipChanger    replacing members (ReplaceMember)
+//	RequestRelay         telling requests that were only acknowledged from those with an observed effect
 //	VersionReporter      clusters of mixed versions (MixVersions)
 //	Upgradable           rolling upgrades and downgrades (RollVersions)
 //	Restorable           checking a restored snapshot

@@ -29,6 +29,14 @@ type MembershipChanger interface {
 	PromoteMember(ctx context.Context, asked node.Node, m node.Member) error
 }
 
+// RequestRelay is an [Operator] or a [MembershipChanger] that only passes on the members' answers, so that a success
+// does not prove an effect. The history marks such a fault as acknowledged, unless the run shows the effect.
+type RequestRelay interface {
+	// MembersAfter returns how many members a process counts after a line of its log, given the number before, which
+	// is 0 at its start. It returns false for a line about something else. A decrease is the evidence of a removal.
+	MembersAfter(line []byte, before int) (after int, ok bool)
+}
+
 // PromotionDelayer is a target whose settings make a new or returning member wait for its vote. Each limit on that wait
 // grows by the delay, which is in real time.
 type PromotionDelayer interface{ PromotionDelay() time.Duration }

@@ -124,6 +124,11 @@ func (t *Target) Tells() []string { return t.description.logs().Tells() }
 // Tell implements [target.StepParser].
 func (t *Target) Tell(line []byte) (history.Told, bool) { return t.description.logs().Tell(line) }
 
+// MembersAfter implements [target.RequestRelay].
+func (t *Target) MembersAfter(line []byte, before int) (after int, ok bool) {
+	return t.description.logs().MembersAfter(line, before)
+}
+
 // Traits implements [target.TraitReporter] with what sunder has concluded, and the file does not say.
 func (t *Target) Traits() map[history.Trait]bool {
 	d := &t.description

@@ -62,6 +62,7 @@ var _ interface {
 	target.OrderedStarter
 	target.PlacementReceiver
 	target.ReadinessParser
+	target.RequestRelay
 	target.RoleProvider
 	target.Sharded
 	target.SizeChecker

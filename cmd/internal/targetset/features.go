@@ -47,6 +47,7 @@ type optional struct {
 	target.PlacementReceiver
 	target.PromotionDelayer
 	target.QuotaAlarmer
+	target.RequestRelay
 	target.Builder
 	target.ReadinessParser
 	target.RejectionParser

@@ -86,6 +86,8 @@ func (t *Trial) tryFault(ctx context.Context, name string, f nemesis.Family) (s 
 	case asked.Unseen != nil:
 		//nolint:nilerr // the step reports it
 		return Step{What: s.What, Understood: "no effect was seen: " + asked.Unseen.Error(), Skipped: true}, true, nil
+	case asked.Acknowledged:
+		return Step{What: s.What, Understood: "acknowledged; the cluster still serves"}, true, nil
 	}
 	return Step{What: s.What, Understood: "confirmed and healed; the cluster serves again"}, true, nil
 }

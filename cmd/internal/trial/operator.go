@@ -109,6 +109,10 @@ func (t *Trial) unfinishedReplacement(ctx context.Context) (s Step, unfinished b
 		s = t.requestAnywhere(ctx, "remove", func(ctx context.Context, n node.Node) error {
 			return changer.RemoveMember(ctx, n, node.Member{Name: v.Out[0]})
 		})
+		if s.Problem == "" {
+			s.Understood = "acknowledged, but no member logged a removal"
+			s.Problem = "check that remove names the member as your service expects, and that a refusal is not ok"
+		}
 	}
 	if s.Problem == "" {
 		s = Step{What: "replace " + v.Out[0], Understood: "the new member has not joined"}

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"context"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -120,4 +121,39 @@ func TestANodeThatExitsIsReported(t *testing.T) {
 		require.Contains(t, fault.What, exit.What)
 		require.Equal(t, "exited by itself", exit.Understood)
 	})
+}
+
+// idleRemover logs that it has members, and acknowledges a removal without doing anything.
+type idleRemover struct{ *harnesstest.Fake }
+
+func (r idleRemover) Launch(ctx context.Context, spec node.Spec, output io.Writer) (node.Node, error) {
+	_, _ = io.WriteString(output, "added a member\n")
+	return r.Fake.Launch(ctx, spec, output)
+}
+
+func (idleRemover) MembersAfter(_ []byte, before int) (int, bool)              { return before + 1, true }
+func (idleRemover) RemoveMember(context.Context, node.Node, node.Member) error { return nil }
+func (idleRemover) AddMember(context.Context, node.Node, node.Member) error    { return nil }
+
+func TestRequestsThatAreOnlyAcknowledged(t *testing.T) {
+	for family, want := range map[string]string{
+		"replace":  "acknowledged, but no member logged a removal",
+		"snapshot": "acknowledged; the cluster still serves",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			fake := idleRemover{harnesstest.New(harnesstest.Mistakes{})}
+			test, err := sunder.WithDefaults(harness.Test{
+				Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
+				Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
+			})
+			require.NoError(t, err)
+			var last Step
+			trial := Trial{
+				Test: &test, Families: nemesis.Families{family: nemesis.Default()[family]}, Report: func(s Step) { last = s },
+			}
+			require.NoError(t, trial.Run(t.Context()))
+			require.Equal(t, want, last.Understood)
+			require.Equal(t, family == "replace", last.Problem != "")
+		})
+	}
 }

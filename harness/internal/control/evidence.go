@@ -8,13 +8,14 @@ import (
 
 // evidence collects the observations that show whether a fault took effect.
 type evidence struct {
-	mu         sync.Mutex
-	facts      map[string]any
-	action     int  // the index of the fault's current action
-	acted      bool // some action had an effect, or may have
-	idle       bool // some action certainly had none
-	degradedTo string
-	pinned     map[int]map[string]json.RawMessage // see [history.FaultEvent].Pinned
+	mu           sync.Mutex
+	facts        map[string]any
+	action       int  // the index of the fault's current action
+	acted        bool // some action had an effect, or may have
+	idle         bool // some action certainly had none
+	degradedTo   string
+	acknowledged bool                               // see [history.FaultEvent].Acknowledged
+	pinned       map[int]map[string]json.RawMessage // see [history.FaultEvent].Pinned
 }
 
 // note records an observation. For each action of a fault but the first, it adds the action's number to the key.

@@ -77,6 +77,13 @@ func (in *Injection) DidNot(what string, seen any) { in.evidence.noteEffect(what
 // CameTo implements fault.Injection.CameTo.
 func (in *Injection) CameTo(lesser string) { in.evidence.degrade(lesser) }
 
+// OnlyAcknowledged implements fault.Injection.OnlyAcknowledged.
+func (in *Injection) OnlyAcknowledged() {
+	in.evidence.mu.Lock()
+	defer in.evidence.mu.Unlock()
+	in.evidence.acknowledged = true
+}
+
 // Pin implements fault.Injection.Pin.
 func (in *Injection) Pin(setting string, value json.RawMessage) { in.evidence.pin(setting, value) }
 
@@ -120,7 +127,9 @@ func (in *Injection) Summary() (history.FaultEvent, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	facts, err := json.Marshal(e.facts)
-	return history.FaultEvent{Evidence: facts, Nothing: e.idle && !e.acted, Lesser: e.degradedTo, Pinned: e.pinned}, err
+	return history.FaultEvent{
+		Evidence: facts, Nothing: e.idle && !e.acted, Lesser: e.degradedTo, Acknowledged: e.acknowledged, Pinned: e.pinned,
+	}, err
 }
 
 // InjectTimeout limits the injection of one fault, and each change of flapping links.

@@ -141,7 +141,7 @@ func startAs(now, later node.Spec) nodeAction {
 }
 
 // tapLog copies a node's output to w. It notes a member's alias, when it logs that it serves, has crashed or rejects
-// its settings and, if it has no status, that it leads.
+// its settings, the members that it counts and, if it has no status, that it leads.
 func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 	system := c.Target
 	a, announces := system.(target.ReadinessParser)
@@ -150,7 +150,8 @@ func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 	aliases, aliased := system.(target.AliasParser)
 	joins := c.joins(s.name)
 	rejections, mayReject := system.(target.RejectionParser)
-	if !announces && !claims && !aliased && !joins && !mayReject {
+	relay, relays := system.(target.RequestRelay)
+	if !announces && !claims && !aliased && !joins && !mayReject && !relays {
 		return w
 	}
 	return &nodelog.Tap{Writer: w, OnLine: func(line []byte) {
@@ -165,6 +166,11 @@ func (c *Cluster) tapLog(s *supervisor, w io.Writer) io.Writer {
 		if mayReject {
 			if reason, ok := rejections.ParseRejection(line); ok {
 				s.state.update(func(n *nodeState) { n.noteRejection(reason) })
+			}
+		}
+		if relays {
+			if count, ok := relay.MembersAfter(line, s.state.get().members); ok {
+				s.state.update(func(n *nodeState) { n.noteMembers(count) })
 			}
 		}
 		if announces && a.Serves(line) {

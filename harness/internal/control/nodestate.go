@@ -42,6 +42,10 @@ type nodeState struct {
 	// [target.AliasParser].
 	alias          string
 	removedAliases []string
+	// members is the count of [target.RequestRelay] for the process, and logsMembers says that some process had one.
+	// loggedRemoval says that the count has decreased since the latest replacement of any node began.
+	members                    int
+	logsMembers, loggedRemoval bool
 }
 
 // nodeProcess is one process of a node. Its exit may be noticed only after the node's next process has started.
@@ -55,6 +59,12 @@ func (n *nodeState) noteRejection(reason string) {
 	if len(n.rejections) < most {
 		n.rejections = append(slices.Clip(n.rejections), reason)
 	}
+}
+
+func (n *nodeState) noteMembers(count int) {
+	n.loggedRemoval = n.loggedRemoval || count < n.members
+	n.members = count
+	n.logsMembers = true
 }
 
 func (n nodeState) heldIn(name string) bool {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/internal/lists"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -78,12 +79,31 @@ func (r *reconfigurer) askOthers(ctx context.Context, name string, ask nodeActio
 	}
 }
 
-// remove asks the other members to remove a node, and records it if they agree.
+// orItself extends a request about a node to that node, if it runs. It may be leader, and only the leader may agree.
+func orItself(s *supervisor, ask nodeAction) nodeAction {
+	return func(ctx context.Context, other node.Node) error {
+		err := ask(ctx, other)
+		if err != nil && s.running() {
+			return ask(ctx, s.node)
+		}
+		return err
+	}
+}
+
+// remove asks the members to remove a node, and records it if they agree and their logs do not contradict that.
 func (r *reconfigurer) remove(ctx context.Context, target target.MembershipChanger, s *supervisor) error {
 	self := r.member(s.name)
-	err := r.askOthers(ctx, s.name, func(ctx context.Context, n node.Node) error {
-		return target.RemoveMember(ctx, n, self)
-	})
+	var unseen error
+	err := r.askOthers(ctx, s.name, orItself(s, func(ctx context.Context, n node.Node) error {
+		if err := target.RemoveMember(ctx, n, self); err != nil {
+			return err
+		}
+		unseen = r.awaitLoggedRemoval(ctx)
+		return unseen
+	}))
+	if err != nil && unseen != nil {
+		return notAgreed{unseen}
+	}
 	if err != nil {
 		return err
 	}
@@ -100,6 +120,11 @@ func (r *reconfigurer) remove(ctx context.Context, target target.MembershipChang
 func (r *reconfigurer) rejoin(ctx context.Context, s *supervisor) error {
 	target := r.nodes.Target.(target.MembershipChanger)
 	if s.state.get().phase == phaseLeaving {
+		if r.relays() && !features.MajorityServes(r.nodes.Target) && !s.running() { // the others may need its vote
+			if err := s.restart(ctx, StartNode); err != nil {
+				return err
+			}
+		}
 		if err := r.remove(ctx, target, s); err != nil {
 			return fmt.Errorf("%s cannot be removed: %w", s.name, err)
 		}

@@ -48,6 +48,12 @@ func (in *Injection) replace(ctx context.Context, name string, running bool) err
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
 	err := c.reconfig.remove(ctx, target, c.byName[name])
+	if c.reconfig.relays() && (err != nil || !c.reconfig.removalLogged()) {
+		in.OnlyAcknowledged()
+	}
+	if errors.Is(err, errRemovalUnseen) {
+		in.CameTo(err.Error())
+	}
 	if errors.As(err, &notAgreed{}) {
 		in.Saw("removal", "indeterminate: "+err.Error())
 		return nil // the kill is confirmed, and the heal repeats the removal
@@ -63,16 +69,14 @@ func (in *Injection) removeRunning(ctx context.Context, target target.Membership
 	defer cancel()
 	r := &in.cluster.reconfig
 	self := r.member(member.Name())
-	err := r.askOthers(asking, self.Name, func(ctx context.Context, n node.Node) error {
-		if target.RemoveMember(ctx, n, self) == nil {
-			return nil
-		}
-		return target.RemoveMember(ctx, member, self) // it may be leader, and only the leader may agree
-	})
+	s := in.cluster.byName[self.Name]
+	err := r.askOthers(asking, self.Name, orItself(s, func(ctx context.Context, n node.Node) error {
+		return target.RemoveMember(ctx, n, self)
+	}))
 	switch {
 	case err == nil:
 		wait.Sleep(ctx, afterRemoval)
-	case in.cluster.byName[self.Name].running():
+	case s.running():
 		in.CameTo("the member was killed before its removal was agreed to")
 	default: // that is no violation, because a request that failed may have been committed
 		in.CameTo("the member exited by itself before its removal was agreed to")
@@ -86,6 +90,11 @@ func (in *Injection) endForReplacement(ctx context.Context, name string, end nod
 	if err := c.reconfig.mayReplace(name); err != nil {
 		in.DidNot("refused", err.Error())
 		return err
+	}
+	if len(c.Replaced()) == 0 { // otherwise the same node is still being replaced
+		for _, s := range c.byName {
+			s.state.update(func(n *nodeState) { n.loggedRemoval = false })
+		}
 	}
 	if err := in.Hold(ctx, node.State{Name: "replaced", Ends: true, Enter: end, Leave: StartNode}, name); err != nil {
 		return err

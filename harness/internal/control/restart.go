@@ -16,7 +16,10 @@ func (c *Cluster) Revive(ctx context.Context) error {
 		if !s.state.get().replaced() {
 			return s.revive(ctx)
 		}
-		err := c.reconfig.rejoin(ctx, s)
+		err := c.reconfig.keepUnlessRemoved(ctx, s)
+		if err == nil && s.state.get().replaced() {
+			err = c.reconfig.rejoin(ctx, s)
+		}
 		if errors.As(err, &notAgreed{}) {
 			s.state.update(func(n *nodeState) { n.rejoinErr = err })
 			return nil

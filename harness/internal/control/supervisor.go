@@ -53,7 +53,7 @@ func (s *supervisor) watch() {
 	exited, p := s.node.Exited(), &nodeProcess{}
 	s.state.update(func(n *nodeState) {
 		n.process, n.exited = p, false
-		p.exitExpected.Store(n.phase == phaseJoining) // it may be turned away, even before this point
+		p.exitExpected.Store(n.replaced()) // it may be removed or turned away, even before this point
 	})
 	go func() {
 		<-exited
@@ -89,6 +89,7 @@ func (s *supervisor) start(ctx context.Context, how nodeAction) error {
 		s.state.update(func(n *nodeState) {
 			n.announced, n.claims = false, false
 			n.rejections = nil
+			n.members = 0
 		})
 		if tap, ok := s.output.(*nodelog.Tap); ok {
 			tap.Reset()

@@ -40,8 +40,9 @@ type faultStream struct {
 
 // Result is the result of injecting a fault.
 type Result struct {
-	Active      fault.Active
-	Unconfirmed error // why the fault is not confirmed; it may be in effect all the same
+	Active       fault.Active
+	Unconfirmed  error // why the fault is not confirmed; it may be in effect all the same
+	Acknowledged bool  // see [history.FaultEvent].Acknowledged
 }
 
 // inject applies a fault and records the outcome. The checkers take an unconfirmed fault into account.
@@ -90,7 +91,7 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 		s.env.Record.Fault(history.OK, name, outcome, nil)
 		s.env.Events.Fault(f.stream, f.Fault, +1)
 	}
-	return Result{s.faults.injected(f, in, err), err}
+	return Result{s.faults.injected(f, in, err), err, outcome.Acknowledged}
 }
 
 // heal undoes a fault, even if the run was cancelled. A failure stops all streams, because the state of the cluster is

@@ -1,6 +1,7 @@
 package libraries
 
 import (
+	"bytes"
 	"regexp"
 	"strconv"
 
@@ -12,6 +13,8 @@ type Logs struct {
 	// Claim matches the message of a won election. Its group is the term.
 	Claim *regexp.Regexp
 	steps []loggedStep
+	// The library logs either each peer that is added or removed, or all members after a change.
+	added, removed, members *regexp.Regexp
 }
 
 // A loggedStep is the message for a value of [history.Told].What. Its group, if it has one, is the term.
@@ -33,6 +36,8 @@ var HashicorpRaftLogs = &Logs{
 		{history.ToldSendsSnapshot, regexp.MustCompile(`installing snapshot on`)},
 		{history.ToldInstalledSnapshot, regexp.MustCompile(`Installed remote snapshot`)},
 	},
+	added:   regexp.MustCompile(`[Aa]dded peer.*starting replication`),
+	removed: regexp.MustCompile(`[Rr]emoved (peer.*stopping replication|ourself)`),
 }
 
 // EtcdRaftLogs are those of etcd's Raft library.
@@ -45,6 +50,7 @@ var EtcdRaftLogs = &Logs{
 		{history.ToldVote, regexp.MustCompile(`\] cast MsgVote for [0-9a-f]+ \[.*\] at term (\d+)`)},
 		{history.ToldInstalledSnapshot, regexp.MustCompile(`\] restored snapshot \[index: `)},
 	},
+	members: regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)(?: learners=\(([\d ]*)\))?`),
 }
 
 // Tells is target.StepParser.Tells. A nil l tells nothing.
@@ -75,4 +81,20 @@ func (l *Logs) Tell(line []byte) (told history.Told, ok bool) {
 		return told, true
 	}
 	return told, false
+}
+
+// MembersAfter is target.RequestRelay.MembersAfter.
+func (l *Logs) MembersAfter(line []byte, before int) (after int, ok bool) {
+	switch {
+	case l == nil:
+	case l.members != nil:
+		if groups := l.members.FindSubmatch(line); groups != nil {
+			return len(bytes.Fields(groups[1])) + len(bytes.Fields(groups[2])), true
+		}
+	case l.added.Match(line):
+		return before + 1, true
+	case l.removed.Match(line):
+		return before - 1, true
+	}
+	return before, false
 }

@@ -61,3 +61,26 @@ func TestSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestMembersAfter(t *testing.T) {
+	for _, c := range []struct {
+		logs  *Logs
+		line  string
+		after int
+		ok    bool
+	}{
+		{HashicorpRaftLogs, "raft: added peer, starting replication: peer=n2", 4, true},
+		{HashicorpRaftLogs, "raft: removed peer, stopping replication: peer=n2 last-index=9", 2, true},
+		{HashicorpRaftLogs, "raft: removed ourself, transitioning to follower", 2, true},
+		{HashicorpRaftLogs, "raft: updating configuration: command=RemoveServer server-id=", 3, false},
+		{EtcdRaftLogs, "INFO: 1 switched to configuration voters=(1 2)", 2, true},
+		{EtcdRaftLogs, "INFO: 1 switched to configuration voters=(1 2) learners=(3)", 3, true},
+		{EtcdRaftLogs, "INFO: 1 switched to configuration voters=(1 2)&&(1 2 3) autoleave", 2, true},
+		{EtcdRaftLogs, "INFO: 1 became leader at term 2", 3, false},
+		{nil, "raft: removed ourself", 3, false},
+	} {
+		after, ok := c.logs.MembersAfter([]byte(c.line), 3)
+		require.Equal(t, c.after, after, c.line)
+		require.Equal(t, c.ok, ok, c.line)
+	}
+}
