@@ -45,13 +45,18 @@ func briefFaults(t history.Test, faults []history.Fault) string {
 }
 
 // countFaults counts the confirmed faults that are maintenance, or the others, and lists their most frequent families.
-// It lists every family that killed a node or cut a link.
+// It lists every family that killed a node or cut a link, and ends with the requests that were only acknowledged.
 func countFaults(faults []history.Fault, maintenance bool) (total int, list string) {
 	var families []string
 	counts := map[string]int{}
 	severe := map[string]bool{}
+	acknowledged := 0
 	for _, f := range faults {
 		if !f.Confirmed || f.Maintenance() != maintenance {
+			continue
+		}
+		if f.Acknowledged {
+			acknowledged++
 			continue
 		}
 		family, _, _ := strings.Cut(f.F, ":")
@@ -75,7 +80,11 @@ func countFaults(faults []history.Fault, maintenance bool) (total int, list stri
 	if others > 0 {
 		words = append(words, fmt.Sprintf("%d more", others))
 	}
-	return total, strings.Join(words, ", ")
+	list = strings.Join(words, ", ")
+	if acknowledged > 0 {
+		list += fmt.Sprintf("; %d more only acknowledged", acknowledged)
+	}
+	return total, list
 }
 
 // keepWrites are the anomalies that lose no write, if their checker has gone on to verify everything else, as it has in
