@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -263,4 +264,33 @@ func TestAFaultThatWaits(t *testing.T) {
 		require.True(t, faults[0].Confirmed)
 		require.InDelta(t, faults[0].InForce, faults[0].Began, float64(time.Millisecond))
 	})
+}
+
+func TestAFaultThatEndsBeforeItsHeal(t *testing.T) {
+	for actions, lasts := range map[int]time.Duration{1: time.Second, 2: 3 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
+			test.Lanes[0].Deeds["brief"] = fault.ActionKind{
+				Takes: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
+				Do: func(_ context.Context, in *fault.Injection, a fault.Action) error {
+					time.AfterFunc(time.Second, in.Ended)
+					in.Saw("held", a.Nodes)
+					return nil
+				},
+			}
+			deeds := slices.Repeat([]fault.Action{{Kind: "brief", Nodes: []string{"n1"}}}, actions)
+			p := &plan{moves: []fault.Move{
+				{Start: &fault.Fault{Family: "brief", Nodes: []string{"n1"}, Deeds: deeds}, Wait: time.Hour},
+				{Wait: 3 * time.Second},
+				{Heal: []int{0}, Wait: time.Hour},
+			}}
+			test.Lanes[0].Direct = func() fault.Director { return p }
+			h, _, err := run(t, t.Context(), test)
+			require.NoError(t, err)
+
+			f := h.Notes().Faults[0]
+			require.Equal(t, lasts, f.Healing-f.InForce)
+			require.Equal(t, 3*time.Second, f.Healed-f.InForce)
+		})
+	}
 }

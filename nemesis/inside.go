@@ -11,7 +11,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/wait"
-	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 )
 
 const (
@@ -68,8 +67,7 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 	}
 
 	tracing = trap.Trace > 0
-	timer := time.AfterFunc(scheduler.LongestHold, release)
-	context.AfterFunc(holding, func() { timer.Stop() })
+	limitHold(holding, in, release)
 	var sources pointSources
 	sources.learn(name, points)
 	recordHeld(in, map[string][]string{name: {caught}}, &sources)

@@ -88,8 +88,7 @@ func (c *blockChooser) stall(ctx context.Context, in *fault.Injection, nodes []s
 		in.DidNot("did_not_stand", err.Error())
 		return err
 	}
-	timer := time.AfterFunc(scheduler.LongestHold, release)
-	context.AfterFunc(holding, func() { timer.Stop() })
+	limitHold(holding, in, release)
 
 	in.Saw("held_at", map[string][]string{nodes[0]: {block.Name()}})
 	in.Saw("failpoint_sources", map[string]map[string]string{nodes[0]: {block.Name(): block.Source()}})
@@ -100,6 +99,15 @@ func (c *blockChooser) stall(ctx context.Context, in *fault.Injection, nodes []s
 		in.Pin("waited", waited)
 	}
 	return nil
+}
+
+// limitHold releases a goroutine after [scheduler.LongestHold], unless holding has ended by then.
+func limitHold(holding context.Context, in *fault.Injection, release func()) {
+	timer := time.AfterFunc(scheduler.LongestHold, func() {
+		release()
+		in.Ended()
+	})
+	context.AfterFunc(holding, func() { timer.Stop() })
 }
 
 // A stallable node has counters and traps.

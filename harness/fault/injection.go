@@ -132,6 +132,9 @@ func (in *Injection) CameTo(lesser string) { in.impl().CameTo(lesser) }
 // OnlyAcknowledged records that the fault is a request whose effect was not observed. Reports do not call it confirmed.
 func (in *Injection) OnlyAcknowledged() { in.impl().OnlyAcknowledged() }
 
+// Ended records that the effect of an action is over before its heal. It is ignored if the fault has other actions.
+func (in *Injection) Ended() { in.impl().Ended() }
+
 // Evidence returns the recorded evidence as a JSON object.
 func (in *Injection) Evidence() (json.RawMessage, error) {
 	summary, err := in.impl().Summary()

@@ -13,7 +13,7 @@ type Fault struct {
 	F     string
 	Index int // of the event with which it began
 	// Began and InForce are when the injection started and ended, and Healing and Healed the same for the heal. The
-	// time of a step that did not happen is [Never].
+	// time of a step that did not happen is [Never]. If the fault ended by itself, Healing is that time.
 	Began, InForce, Healing, Healed time.Duration
 	// Confirmed says that the fault's effect was observed, and lasted for some time. With Acknowledged, only a part of
 	// it was: the request, or the kill that begins a replacement.
@@ -101,7 +101,8 @@ func (r *noteReader) fault(e Event) error {
 	}
 	switch outcome := e.Kind == OK || e.Kind == Info; {
 	case e.F == FHeal && e.Kind == Invoke && f.Healing == Never:
-		f.Healing = e.At
+		f.Early = v.Early
+		f.Healing = e.At - v.Early
 	case e.F == FHeal && outcome && f.Healing != Never && f.Healed == Never:
 		if e.Kind == OK {
 			f.Healed = e.At

@@ -236,6 +236,8 @@ type FaultEvent struct {
 	Lesser string `json:"lesser,omitempty"`
 	// Acknowledged says that the fault is a request, whose effect was not observed during the injection.
 	Acknowledged bool `json:"acknowledged,omitempty"`
+	// Early is how long before its heal the fault ended by itself. Only the event that starts the heal has it.
+	Early time.Duration `json:"early_ns,omitempty"`
 	// Pinned has further settings with which a replay repeats what the fault did, by the index of the action and then by
 	// name. Only the outcome of the injection has it.
 	Pinned map[int]map[string]json.RawMessage `json:"pinned,omitempty"`

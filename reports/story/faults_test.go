@@ -76,3 +76,11 @@ func TestFaultSentence(t *testing.T) {
 	never.F = "kill"
 	require.Equal(t, "n1 was killed at 1.000 s.", FaultSentence(recorded(t, never)))
 }
+
+func TestAStallThatEndsByItself(t *testing.T) {
+	f := history.Fault{
+		F: "freeze:block", Took: history.Impact{Frozen: []string{"n1"}}, FaultEvent: history.FaultEvent{Early: 4 * time.Second},
+		InForce: time.Second, Healing: 13 * time.Second, Healed: 17 * time.Second,
+	}
+	require.Contains(t, FaultSentence(f), "from 1.000 s to 13.000 s")
+}

@@ -19,8 +19,9 @@ type Injection struct {
 	cluster  *Cluster
 	evidence evidence
 
-	mu   sync.Mutex
-	undo []func(context.Context) error
+	mu    sync.Mutex
+	undo  []func(context.Context) error
+	ended time.Time
 }
 
 // NewInjection returns an injection into the cluster that has done nothing yet.
@@ -82,6 +83,23 @@ func (in *Injection) OnlyAcknowledged() {
 	in.evidence.mu.Lock()
 	defer in.evidence.mu.Unlock()
 	in.evidence.acknowledged = true
+}
+
+// Ended implements fault.Injection.Ended.
+func (in *Injection) Ended() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.ended = time.Now()
+}
+
+// SinceEnded returns the time since the call of Ended, or 0 if there was none.
+func (in *Injection) SinceEnded() time.Duration {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.ended.IsZero() {
+		return 0
+	}
+	return time.Since(in.ended)
 }
 
 // Pin implements fault.Injection.Pin.

@@ -103,7 +103,11 @@ func (s *faultStream) heal(f *activeFault) (err error) {
 	s.env.Comparer.Request() // the states with the fault, and later without it
 	defer s.env.Comparer.Request()
 	id := history.FaultEvent{ID: f.ID}
-	s.env.Record.Fault(history.Invoke, history.FHeal, id, nil)
+	start := id
+	if len(f.Fault.Deeds) == 1 {
+		start.Early = f.injection.SinceEnded()
+	}
+	s.env.Record.Fault(history.Invoke, history.FHeal, start, nil)
 	if err := f.injection.Heal(ctx); err != nil {
 		err = fmt.Errorf("heal %s: %w", f.Fault.Name(), errors.Join(err, s.env.Cluster.Inspect(ctx)))
 		s.env.Record.Fault(history.Info, history.FHeal, id, err)

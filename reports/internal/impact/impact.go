@@ -64,9 +64,10 @@ func State(t history.Impact, node string) string {
 }
 
 // Until returns when a fault ended, or [history.Never]. A pause ends when its heal begins, because the node may answer
-// from then on.
+// from then on. A stall may end by itself.
 func Until(f history.Fault) time.Duration {
-	if len(f.Took.Paused) > 0 && f.Healed != history.Never && f.Healing > f.InForce {
+	endsAtHealing := len(f.Took.Paused) > 0 || f.Early > 0
+	if endsAtHealing && f.Healed != history.Never && f.Healing > f.InForce {
 		return f.Healing
 	}
 	return f.Healed
