@@ -27,6 +27,12 @@ func (r Run) Gaps() (gaps []string) {
 
 	t, _ := r.History.Test()
 	gaps = append(gaps, t.Unchecked...)
+	if t.Has(history.OffersReplacement) && len(r.History.Notes().Memberships) == 0 {
+		gaps = append(gaps, "changes of members, because the run replaced none; use --nemesis replace")
+	}
+	if families := neverObserved(r.History.Notes().Faults); families != nil {
+		gaps = append(gaps, "the effect of these requests, which were at most acknowledged: "+strings.Join(families, ", "))
+	}
 	failedFast := t.FailFast && len(r.History.Notes().Findings) > 0
 	if t.LongFaults && !failedFast && !slices.ContainsFunc(r.History.Notes().Faults, history.Fault.Long) {
 		gaps = append(gaps, fmt.Sprintf(
@@ -43,6 +49,18 @@ func (r Run) neverSucceeded() (operations []string) {
 		}
 	}
 	return operations
+}
+
+// neverObserved returns the families whose faults were all only acknowledged.
+func neverObserved(faults []history.Fault) (families []string) {
+	observed := map[string]bool{}
+	for _, f := range faults {
+		if family, _, _ := strings.Cut(f.F, ":"); f.Confirmed {
+			observed[family] = observed[family] || !f.Acknowledged
+		}
+	}
+	maps.DeleteFunc(observed, func(_ string, seen bool) bool { return seen })
+	return slices.Sorted(maps.Keys(observed))
 }
 
 // unseenBy lists what a checker that passed could not see.

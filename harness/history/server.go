@@ -26,6 +26,8 @@ const (
 	ImpliedTransport Trait = "implied-transport"
 	// JoinsAtLaunch means that the cluster may begin with fewer voters than it has nodes.
 	JoinsAtLaunch Trait = "joins-at-launch"
+	// OffersReplacement means that the user has described how to change the members, and so expects a test of that.
+	OffersReplacement Trait = "offers-replacement"
 )
 
 // Has reports whether some member of a run may have a trait. The test may be nil.

@@ -129,16 +129,17 @@ func (t *Target) MembersAfter(line []byte, before int) (after int, ok bool) {
 	return t.description.logs().MembersAfter(line, before)
 }
 
-// Traits implements [target.TraitReporter] with what sunder has concluded, and the file does not say.
+// Traits implements [target.TraitReporter] with what sunder has concluded from the file.
 func (t *Target) Traits() map[history.Trait]bool {
 	d := &t.description
-	if d.library() == "" {
+	if d.library() == "" && !d.offers(requestAdd) {
 		return nil
 	}
 	votersFromStart := d.allVote() && d.Start != startInOrder
 	return map[history.Trait]bool{
-		history.ImpliedClaims:    d.Claim == "" && d.claim != nil,
-		history.ImpliedTransport: d.Raft == nil && d.tapped(),
-		history.JoinsAtLaunch:    !votersFromStart,
+		history.ImpliedClaims:     d.Claim == "" && d.claim != nil,
+		history.ImpliedTransport:  d.Raft == nil && d.tapped(),
+		history.JoinsAtLaunch:     !votersFromStart,
+		history.OffersReplacement: d.offers(requestAdd),
 	}
 }

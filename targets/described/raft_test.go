@@ -58,6 +58,9 @@ func TestTheLibraryIsKnown(t *testing.T) {
 			require.Equal(t, c.allVote, wire.AllVote)
 			unchecked := strings.Join(system.(target.UncheckedReporter).Unchecked(), "; ")
 			require.Equal(t, wire.Protocol != "" && !c.allVote, strings.Contains(unchecked, "(raft.all_vote)"))
+			require.Equal(t, c.module == etcd, strings.Contains(unchecked, "their own transport"))
+			replaces := system.(target.TraitReporter).Traits()[history.OffersReplacement]
+			require.Equal(t, strings.Contains(c.fields, "remove:"), replaces)
 			promised := c.allVote || strings.Contains(c.fields, "majority")
 			require.Equal(t, promised, system.(target.MajorityServer).MajorityServes())
 			require.Equal(t, slices.Contains(c.traits, history.ImpliedTransport), wire.NoSync)

@@ -10,7 +10,7 @@ import (
 
 // Unchecked implements [target.UncheckedReporter] with what the file leaves out, and the fields that would add it.
 // Members that elect a leader with terms, and without the help of other roles, probably use Raft.
-func (t *Target) Unchecked() []string {
+func (t *Target) Unchecked() (gaps []string) {
 	d := &t.description
 	can := t.Can()
 	lacks := func(c capability.Name) bool { return !slices.Contains(can, c) }
@@ -35,10 +35,13 @@ func (t *Target) Unchecked() []string {
 	note(usesRaft && d.library() == "", "Raft's messages (raft)")
 	note(d.Raft == nil && d.tapped() && !d.Volatile, "syncs of Raft's log (raft)")
 	note(d.tapped() && !d.allVote(), "the quorums of elections and commits (raft.all_vote)")
-	if missing == nil {
-		return nil
+	if missing != nil {
+		gaps = append(gaps, strings.Join(missing, ", ")+"; the target file lacks the fields in parentheses")
 	}
-	return []string{strings.Join(missing, ", ") + "; the target file lacks the fields in parentheses"}
+	if d.library() != "" && !d.tapped() {
+		gaps = append(gaps, "Raft's rules of votes, commits and syncs, because the members have their own transport")
+	}
+	return gaps
 }
 
 // neededFields has the fields that give a capability. A driver has operations of the same names.

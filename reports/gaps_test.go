@@ -1,0 +1,45 @@
+package reports
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+func TestARunWithoutAChangeOfMembersSaysSo(t *testing.T) {
+	for name, c := range map[string]struct{ offered, changed, gap bool }{
+		"not offered": {},
+		"none":        {offered: true, gap: true},
+		"one":         {offered: true, changed: true},
+	} {
+		h := &history.History{}
+		note := func(f string, value any) {
+			text, err := json.Marshal(value)
+			require.NoError(t, err)
+			require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: f, Value: text}))
+		}
+		note(history.FTest, history.Test{
+			Version: 1, Nodes: []string{"n1", "n2"}, Checkers: []string{"linear"},
+			Traits: map[history.Trait]bool{history.OffersReplacement: c.offered},
+		})
+		note(history.FPhase, history.PhaseLoad)
+		if c.changed {
+			note(history.FMembers, history.Members{Nodes: []string{"n1"}})
+		}
+		require.Equal(t, c.gap, strings.Contains(strings.Join(Run{History: h}.Gaps(), "; "), "changes of members"), name)
+	}
+}
+
+func TestRequestsThatWereNeverObserved(t *testing.T) {
+	acknowledged := history.FaultEvent{Acknowledged: true}
+	require.Equal(t, []string{"snapshot"}, neverObserved([]history.Fault{
+		{F: "move-leader", Confirmed: true},
+		{F: "move-leader", Confirmed: true, FaultEvent: acknowledged},
+		{F: "snapshot", Confirmed: true, FaultEvent: acknowledged},
+		{F: "pause"},
+	}))
+}
