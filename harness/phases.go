@@ -103,7 +103,7 @@ func (r *runner) startPolls() {
 	r.polls.add(r.guard.Background("the observer", func(ctx context.Context) { r.observer.Poll(ctx, r.cluster) }))
 	r.polls.add(r.guard.Background("the comparison of members", r.comparer.Loop))
 	r.polls.add(r.guard.Background("the CPU sampler", func(ctx context.Context) {
-		observe.RecordCPUWaits(ctx, r.record, r.cluster)
+		r.observer.RecordCPUWaits(ctx, r.cluster)
 	}))
 }
 

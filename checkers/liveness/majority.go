@@ -102,7 +102,7 @@ func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok
 	s.why = fmt.Sprintf("a healthy majority does not serve: for %s from %s on, with %s down or cut off, %s %s, "+
 		"and none of %s succeeded (the limit is %s)", prose.Seconds(gap.to-gap.from), prose.Seconds(gap.from),
 		quotedList(p.out), quotedList(p.survivors), failure, prose.Count(len(tried), "write"), bound)
-	s.doubt = cmp.Or(j.doubt(p.survivors, gap, j.electionRounds()), j.votersDoubt(gap))
+	s.doubt = cmp.Or(j.doubt(p.survivors, gap, j.electionRounds().KeptAnswering), j.votersDoubt(gap))
 	if s.slow {
 		s.doubt = "their state kept changing, so they may only be slow: raise --op-timeout"
 	}

@@ -86,7 +86,7 @@ func (j *stallJudge) failedProbe(p history.Said[history.Probe], during interval)
 	if slices.ContainsFunc(kinds, j.notes.ReadOnly) { // a member that lags far behind still answers stale reads
 		alive = j.writes()
 	}
-	s.doubt = j.doubt(nodes, during, alive)
+	s.doubt = j.doubt(nodes, during, alive.KeptAnswering)
 	return s
 }
 

@@ -58,7 +58,10 @@ func (j *stallJudge) silentMembers(recovered checking.Result) (stalls []stall) {
 		if !othersServe {
 			suspects = members
 		}
-		doubt := j.doubt(suspects, during, j.writes())
+		// If none serves, members that run may still be too slow to win an election.
+		doubt := j.doubt(suspects, during, func(node string, from, to time.Duration) bool {
+			return j.writes().KeptAnswering(node, from, to) || othersServe && j.excuses.Active(node, from, to)
+		})
 		switch {
 		case during.to-during.from < bound:
 			doubt = fmt.Sprintf("it was not called for the whole of --recover-timeout (%s)", bound)

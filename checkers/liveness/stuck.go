@@ -165,10 +165,13 @@ func (j *stallJudge) serveWithin() time.Duration {
 	return history.ServeWithin(excuse.RecoverWithin(j.notes), j.notes.Test.Timing)
 }
 
+// A signOfLife reports whether a node is known to have run for most of a period.
+type signOfLife func(node string, from, to time.Duration) bool
+
 // doubt says why a stall may not be the target's fault, or returns "". The suspects are the members whose failure to
 // run would explain it: a stuck member alone if the others served, and otherwise all that make up the quorum. A
-// suspect has run, however long it waited for a CPU, if it kept giving some of the answers in alive.
-func (j *stallJudge) doubt(suspects []string, during interval, alive checkutil.AnswerTimes) string {
+// suspect has run, however long it waited for a CPU, if ran says so.
+func (j *stallJudge) doubt(suspects []string, during interval, ran signOfLife) string {
 	for _, node := range suspects {
 		for _, rule := range []*excuse.Rule{excuse.OutsideFault, excuse.LostSyncedData} {
 			if w, ok := j.excuses.Find(rule, node, during.from, during.to); ok {
@@ -184,7 +187,7 @@ func (j *stallJudge) doubt(suspects []string, during interval, alive checkutil.A
 	})
 	var doubt string
 	for _, node := range suspects {
-		if !alive.KeptAnswering(node, during.from, during.to) {
+		if ran == nil || !ran(node, during.from, during.to) {
 			doubt = cmp.Or(doubt, j.excuses.Starves(node, during.from, during.to, clientsRan))
 		}
 	}

@@ -99,6 +99,11 @@ func waits(node string, share float64) history.Event {
 	return note(60, history.FCPUWait, node, history.CPUWait{Over: time.Minute, Share: share})
 }
 
+// spins says that a node waited for a CPU at the end of the load, but showed that it ran.
+func spins(node string, over time.Duration) history.Event {
+	return note(60, history.FCPUWait, node, history.CPUWait{Over: over, Share: 0.9, Active: true})
+}
+
 func TestAHealthyMajorityMustServe(t *testing.T) {
 	outage := func(seconds int) func(string, string, int) bool {
 		return func(_, _ string, second int) bool { return second < 15 || second >= 15+seconds }
@@ -359,6 +364,8 @@ func TestASilentMemberIsAlwaysNamed(t *testing.T) {
 	}{
 		"another node starves":  {stuckRun{answers: silent, more: []history.Event{busy, waits("n1", 1), waits("n2", 0.1)}}, checking.Invalid},
 		"it starves":            {stuckRun{answers: silent, more: []history.Event{busy, waits("n2", 0.9)}}, checking.Unknown},
+		"it spins":              {stuckRun{answers: silent, more: []history.Event{busy, spins("n2", time.Minute)}}, checking.Invalid},
+		"it ran briefly":        {stuckRun{answers: silent, more: []history.Event{busy, spins("n2", 10*time.Second)}}, checking.Unknown},
 		"a slow start":          {stuckRun{answers: slowToServe, more: []history.Event{busy, waits("n2", 0.1)}}, checking.Invalid},
 		"a slow, starved start": {stuckRun{answers: slowToServe, more: []history.Event{busy, waits("n2", 0.9)}}, checking.Unknown},
 	} {

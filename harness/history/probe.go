@@ -67,6 +67,8 @@ type CPUWait struct {
 	Over time.Duration `json:"over_ns"`
 	// Share is the sum of the waits as a fraction of Over, capped at 1.
 	Share float64 `json:"share"`
+	// Active says that the node answered a request for its status, or wrote to its log, in the period.
+	Active bool `json:"active,omitempty"`
 }
 
 // electionTimeouts is enough for eight rounds of an election, each of which lasts up to two timeouts.

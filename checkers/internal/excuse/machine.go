@@ -95,6 +95,18 @@ func (l *Ledger) Starves(node string, from, to time.Duration, clientsRan bool) s
 	return ""
 }
 
+// Active reports whether a member answered its status or wrote its log for most of a period. It then ran, however long
+// its threads waited for a processor: a member that spins waits most.
+func (l *Ledger) Active(node string, from, to time.Duration) bool {
+	var active time.Duration
+	for _, w := range l.notes.CPUWaits {
+		if w.Node == node && w.What.Active {
+			active += max(0, min(to, w.At)-max(from, w.At-w.What.Over))
+		}
+	}
+	return to > from && 2*active > to-from
+}
+
 // CauseDuring describes the first event for which a rule covers the whole cluster in a period, or returns "".
 func (l *Ledger) CauseDuring(r *Rule, from, to time.Duration) string {
 	w, _ := l.Find(r, AnyNode, from, to)

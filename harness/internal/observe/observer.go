@@ -49,9 +49,10 @@ type Observer struct {
 
 // observedNode is what the observer remembers about a node.
 type observedNode struct {
-	last     history.Status
-	lastSeen time.Time // zero before the first status
-	changed  time.Time // when it first had the role, term and leader of last
+	last       history.Status
+	lastSeen   time.Time // zero before the first status
+	lastLogged time.Time
+	changed    time.Time // when it first had the role, term and leader of last
 	// current is last, updated by later claims. It is nil while the node does not answer.
 	current *history.Status
 	claims  map[history.Claim]bool
@@ -256,6 +257,7 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 		if o.retired.Load() {
 			return
 		}
+		o.update(node, func(n *observedNode) { n.lastLogged = time.Now() })
 		o.alarm(node, line)
 		o.outage.logged(node, line)
 		if bug, ok := programs.Triggered(line); ok {

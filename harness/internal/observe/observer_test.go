@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"fmt"
 	"io"
 	"testing"
 	"testing/synctest"
@@ -66,4 +67,19 @@ func TestOnlyANewProcessMayStartOver(t *testing.T) {
 			require.Equal(t, restarts, o.CatchingUp("n1", 600, time.Minute))
 		})
 	}
+}
+
+func TestStatusesAndLogLinesShowThatANodeRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		record, _ := recording(t)
+		o := NewObserver(nil, record, NewEvents(), &panics.Guard{})
+		o.status("n1", history.Status{Role: "follower"})
+		fmt.Fprintln(o.Tap("n2", io.Discard), "it is stuck")
+		for node, active := range map[string]bool{"n1": true, "n2": true, "n3": false} {
+			require.Equal(t, active, o.activeWithin(node, time.Second), node)
+		}
+
+		time.Sleep(time.Second)
+		require.False(t, o.activeWithin("n1", time.Second) || o.activeWithin("n2", time.Second))
+	})
 }
