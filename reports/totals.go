@@ -136,7 +136,7 @@ func (t *Totals) addFaults(faults []history.Fault) {
 			t.PowerFailures++
 		case len(f.Took.Killed) > len(f.Took.Stopped):
 			t.Crashes++
-		case !partitions:
+		case !partitions && !f.Acknowledged:
 			family, _, _ := strings.Cut(f.F, ":")
 			t.OtherFaults[family]++
 		}
