@@ -271,6 +271,7 @@ func TestANewMemberWithTheOldID(t *testing.T) {
 type relay struct {
 	*harnesstest.Fake
 	logs, removes, refuses bool
+	replays                bool // it answers a removal by logging an old one, and the addition that followed
 	outputs                map[string]io.Writer
 }
 
@@ -293,6 +294,9 @@ func (r *relay) RemoveMember(ctx context.Context, asked node.Node, m node.Member
 	switch {
 	case r.refuses:
 		return errors.New("there is no leader")
+	case r.replays:
+		_, _ = io.WriteString(r.outputs["n1"], "-\n+\n")
+		return nil
 	case !r.removes:
 		return nil
 	case r.logs:
@@ -303,7 +307,7 @@ func (r *relay) RemoveMember(ctx context.Context, asked node.Node, m node.Member
 
 func (r *relay) AddMember(ctx context.Context, asked node.Node, m node.Member) error {
 	if !r.removes {
-		return nil
+		return errors.New("it is a member already")
 	}
 	return r.Fake.AddMember(ctx, asked, m)
 }
@@ -316,6 +320,7 @@ func TestADiskIsErasedOnlyAfterARemoval(t *testing.T) {
 		"logged":         {relay{logs: true, removes: true}, false, true, true},
 		"no log":         {relay{removes: true}, true, true, true},
 		"without effect": {relay{logs: true}, true, false, true},
+		"an old removal": {relay{logs: true, replays: true}, true, false, true},
 		"refused":        {relay{logs: true, refuses: true}, true, false, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -36,7 +36,6 @@ type runSpec struct {
 	unserved              bool          // the run records that the cluster did not recover, and continues
 	drain                 time.Duration // time spent waiting for a last call after the load has ended
 	cpuWait               *float64
-	active                []string       // these nodes answer their status until the run gives up
 	failedStarts          int            // of n2 during recovery
 	exitReason            string         // of these starts
 	told                  []history.Told // by n2, before these starts
@@ -197,10 +196,6 @@ func (r runSpec) history(t *testing.T) *history.History {
 		}
 	} else {
 		now += 30 * time.Second
-		for _, node := range r.active {
-			value := checktest.JSON(history.CPUWait{Over: now, Share: 0.8, Active: true})
-			add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FCPUWait, Node: node, Value: value})
-		}
 		say(history.FRecovery, history.Recovery{Why: r.why, CPUWait: r.cpuWait})
 	}
 	if r.ends {

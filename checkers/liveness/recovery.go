@@ -190,15 +190,10 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 		return checking.Unknownf("a new member got no vote in time (%s), but %s", prose.Quote(notes.Recovery.Why),
 			stillAdvancing).Because(checkutil.OutageReason(h))
 	case !served:
-		idle := func(node string) bool { return !excuses.Active(node, whole, gaveUp) }
-		doubt := checkutil.NoCPU(h, whole)
-		if _, wrote := changesSince(h, whole); wrote && !slices.ContainsFunc(notes.MembersAt(gaveUp), idle) {
-			doubt = "" // the machine let a quorum commit, and every member run
-		}
-		return unless(doubt, fmt.Sprintf(
+		return dead(
 			"the cluster does not recover: %s after the last heal (%s), with no partition and all members up, %s "+
 				"(--recover-timeout is %s)", prose.Seconds(gaveUp-whole), prose.Seconds(whole), prose.Quote(notes.Recovery.Why),
-			bound))
+			bound)
 	case first == history.Never:
 		return checking.Unknownf("no call succeeded after the last heal; the members agreed on a leader at %s",
 			prose.Seconds(final.From)).Because(checkutil.OutageReason(h))

@@ -77,8 +77,6 @@ func TestRecoveryOnABusyMachine(t *testing.T) {
 		{"no write succeeds", func(r *runSpec) { r.recovers, r.stuck = true, 40 }, checking.Invalid},
 		{"slow", func(r *runSpec) { r.recovers, r.silent = true, 40*time.Second }, checking.Unknown},
 		{"a node got no processor", func(r *runSpec) { r.cpuWait = new(0.8) }, checking.Unknown},
-		{"all nodes ran", func(r *runSpec) { r.cpuWait, r.active = new(0.8), checktest.NodesUnderTest }, checking.Invalid},
-		{"one may not have", func(r *runSpec) { r.cpuWait, r.active = new(0.8), []string{"n1", "n3"} }, checking.Unknown},
 		{"not measured", func(r *runSpec) { r.cpuWait = nil }, checking.Unknown},
 		{"the clients were late", func(r *runSpec) { r.machine.LateP99 = time.Second }, checking.Unknown},
 		{"the machine was suspended", func(r *runSpec) { r.machine.LateMax = time.Minute }, checking.Unknown},

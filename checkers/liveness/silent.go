@@ -58,16 +58,17 @@ func (j *stallJudge) silentMembers(recovered checking.Result) (stalls []stall) {
 		if !othersServe {
 			suspects = members
 		}
-		// If none serves, members that run may still be too slow to win an election.
+		// Unless the others commit, members that run may still be too slow to win an election.
+		othersCommit := j.othersRecovered(members, during)
 		doubt := j.doubt(suspects, during, func(node string, from, to time.Duration) bool {
-			return j.writes().KeptAnswering(node, from, to) || othersServe && j.excuses.Active(node, from, to)
+			return j.writes().KeptAnswering(node, from, to) || othersCommit && j.excuses.Active(node, from, to)
 		})
 		switch {
 		case during.to-during.from < bound:
 			doubt = fmt.Sprintf("it was not called for the whole of --recover-timeout (%s)", bound)
 		case !refusals && onlyLeaderServes(h):
 			doubt = cmp.Or(doubt, "no member ever refused a call, so followers may hold calls by design: make them refuse")
-		case recovered.Verdict != checking.Valid && !j.othersRecovered(members, during):
+		case recovered.Verdict != checking.Valid && !othersCommit:
 			doubt = cmp.Or(doubt, "the rest of the cluster did not recover either")
 		}
 		stalls = append(stalls, stall{

@@ -355,6 +355,7 @@ func TestASilentMemberIsAlwaysNamed(t *testing.T) {
 	}})
 	blocked.At += time.Millisecond
 	busy := note(60, history.FMachine, "", history.Machine{Others: 1})
+	froze := note(60, history.FMachine, "", history.Machine{LateMax: 40 * time.Second})
 	silent := func(node, _ string, second int) bool { return node != "n2" || second < 5 }
 	slowToServe := func(node, f string, second int) bool { return silent(node, f, second) && second > 12 }
 
@@ -365,6 +366,7 @@ func TestASilentMemberIsAlwaysNamed(t *testing.T) {
 		"another node starves":  {stuckRun{answers: silent, more: []history.Event{busy, waits("n1", 1), waits("n2", 0.1)}}, checking.Invalid},
 		"it starves":            {stuckRun{answers: silent, more: []history.Event{busy, waits("n2", 0.9)}}, checking.Unknown},
 		"it spins":              {stuckRun{answers: silent, more: []history.Event{busy, spins("n2", time.Minute)}}, checking.Invalid},
+		"the machine froze":     {stuckRun{answers: silent, more: []history.Event{froze, spins("n2", time.Minute)}}, checking.Unknown},
 		"it ran briefly":        {stuckRun{answers: silent, more: []history.Event{busy, spins("n2", 10*time.Second)}}, checking.Unknown},
 		"a slow start":          {stuckRun{answers: slowToServe, more: []history.Event{busy, waits("n2", 0.1)}}, checking.Invalid},
 		"a slow, starved start": {stuckRun{answers: slowToServe, more: []history.Event{busy, waits("n2", 0.9)}}, checking.Unknown},

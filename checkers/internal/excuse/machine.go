@@ -96,7 +96,8 @@ func (l *Ledger) Starves(node string, from, to time.Duration, clientsRan bool) s
 }
 
 // Active reports whether a member answered its status or wrote its log for most of a period. It then ran, however long
-// its threads waited for a processor: a member that spins waits most.
+// its threads waited for a processor: a member that spins waits most. A sample can span a freeze of the machine, so the
+// samples count only if the controller ran too.
 func (l *Ledger) Active(node string, from, to time.Duration) bool {
 	var active time.Duration
 	for _, w := range l.notes.CPUWaits {
@@ -104,7 +105,7 @@ func (l *Ledger) Active(node string, from, to time.Duration) bool {
 			active += max(0, min(to, w.At)-max(from, w.At-w.What.Over))
 		}
 	}
-	return to > from && 2*active > to-from
+	return to > from && 2*active > to-from && l.controllerRan()
 }
 
 // CauseDuring describes the first event for which a rule covers the whole cluster in a period, or returns "".

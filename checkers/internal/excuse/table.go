@@ -305,7 +305,7 @@ var (
 		Anomaly: "a recovery, an upgrade, convergence or a notification never comes",
 		Node: "any; for a stuck member, only one that itself waited half of the time; not one that answered in 6 of 10 " +
 			"equal parts of the delay (with writes, if its reads are stuck), or began a round of an election in them; " +
-			"not one that kept answering its status or writing its log after the last heal, while others served",
+			"not one that kept answering its status or writing its log after the last heal, while others took writes",
 		Period: "that of starved, or the time in which the member is stuck",
 		Why:    "The nodes or the clients may not have run.",
 	})

@@ -43,7 +43,7 @@ type nodeState struct {
 	alias          string
 	removedAliases []string
 	// members is the count of [target.RequestRelay] for the process, and logsMembers says that some process had one.
-	// loggedRemoval says that the count has decreased since the latest replacement of any node began.
+	// loggedRemoval says that its last change was a decrease, after the latest replacement of any node began.
 	members                    int
 	logsMembers, loggedRemoval bool
 }
@@ -62,7 +62,9 @@ func (n *nodeState) noteRejection(reason string) {
 }
 
 func (n *nodeState) noteMembers(count int) {
-	n.loggedRemoval = n.loggedRemoval || count < n.members
+	if count != n.members { // a process that replays its log shows each old removal, and then the addition after it
+		n.loggedRemoval = count < n.members
+	}
 	n.members = count
 	n.logsMembers = true
 }

@@ -55,7 +55,10 @@ func (r *reconfigurer) keepUnlessRemoved(ctx context.Context, s *supervisor) err
 		return nil
 	}
 
-	s.state.update(func(n *nodeState) { n.phase = phaseMember })
+	s.state.update(func(n *nodeState) {
+		n.phase = phaseMember
+		n.rejoinErr = nil
+	})
 	s.state.expectExit(!s.running())
 	if !s.running() {
 		if err := s.restart(ctx, StartNode); err != nil {
@@ -63,7 +66,11 @@ func (r *reconfigurer) keepUnlessRemoved(ctx context.Context, s *supervisor) err
 		}
 	}
 	self := r.member(s.name)
-	return r.askOthers(ctx, s.name, orItself(s, func(ctx context.Context, n node.Node) error {
+	adding, stop := context.WithTimeout(ctx, removeTimeout)
+	defer stop()
+	// A service may refuse to add a member that it has. If it lacks the member, the checks of recovery say so.
+	_ = r.askOthers(adding, s.name, orItself(s, func(ctx context.Context, n node.Node) error {
 		return changer.AddMember(ctx, n, self)
 	}))
+	return nil
 }
