@@ -157,8 +157,8 @@ benchmarks: ## measures what the manual quotes, into docs/benchmarks.txt; needs 
 	$(MAKE) -s bench-fleets >>runs/benchmarks.txt
 	grep -E '^(cpu:|pkg:|Benchmark)' runs/benchmarks.txt >docs/benchmarks.txt
 
-gallery: ## reruns the suite gallery, and retakes its pictures and that of the morning's page
-	$(GO) test ./cmd/cli -run 'TestGallery|TestTenRecordedNights' -gallery -v -timeout 30m
+gallery: ## reruns the suite gallery, and retakes its pictures and those of the morning's page
+	$(GO) test ./cmd/cli -run 'TestGallery|TestTenRecordedNights|TestAGreenNight' -gallery -v -timeout 30m
 
 clean: ## removes build output and runs
 	rm -rf bin dist runs

@@ -55,12 +55,12 @@ func takePicture(t *testing.T, class string, c suite.Cell, picture string) {
 			found[more] = string(summary.Story.Class)
 		}
 	}
-	screenshot(t, report, picture, 720)
+	screenshot(t, report, picture, 1100, 720)
 }
 
 // screenshot saves the top of a page, which has an absolute path, as a picture with this height in pixels.
-func screenshot(t *testing.T, page, picture string, height int) {
+func screenshot(t *testing.T, page, picture string, width, height int) {
 	out, err := exec.CommandContext(t.Context(), "chromium", "--headless=new", "--no-sandbox", "--hide-scrollbars",
-		fmt.Sprintf("--window-size=1100,%d", height), "--screenshot="+picture, "file://"+page).CombinedOutput()
+		fmt.Sprintf("--window-size=%d,%d", width, height), "--screenshot="+picture, "file://"+page).CombinedOutput()
 	require.NoError(t, err, string(out))
 }

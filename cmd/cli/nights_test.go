@@ -36,8 +36,8 @@ type playedNight struct {
 	suite, tickets string
 	// unrecorded says that its repeats are of runs that the recorded nights do not have.
 	unrecorded bool
-	// inREADME says that the README has a picture of this morning.
-	inREADME bool
+	// inManual says that the manual has a picture of this morning.
+	inManual bool
 
 	code          int // of a killed night, that of its merge
 	first, second reports.FindingState
@@ -56,7 +56,7 @@ var tenNights = []playedNight{
 	{about: "the engine is down", engineDown: true, code: child.Error, first: reports.StateOngoing, clean: 1},
 	{about: "the job is killed", cases: "ok ok", killed: true, code: child.Unknown, first: reports.StateOngoing, clean: 1},
 	{
-		about: "a second bug appears", cases: "dirty phantom", repeats: "phantom phantom phantom", inREADME: true,
+		about: "a second bug appears", cases: "dirty phantom", repeats: "phantom phantom phantom", inManual: true,
 		code: child.Invalid, first: reports.StateOngoing, second: reports.StateNew,
 	},
 	{
@@ -166,10 +166,33 @@ func TestTenRecordedNights(t *testing.T) {
 		require.Equal(t, n.code, code, "%s%s", stdout, stderr)
 		require.Equal(t, i == 0 || n.lostCache, strings.Contains(stderr, "has no earlier nights"), stderr)
 		n.requireMorning(t, out, memory)
-		if n.inREADME && *takePictures {
+		if n.inManual && *takePictures {
 			page, _, _ := strings.Cut(string(storedBytes(t, memory, reports.IndexFile)), "<script>") // it would call the page old
-			screenshot(t, writeFile(t, "morning.html", page), filepath.Join(root, "docs", "morning.png"), 620)
+			screenshot(t, writeFile(t, "morning.html", page), filepath.Join(root, "docs", "morning.png"), 1100, 430)
 		}
+	}
+}
+
+// The record is that of a real night of the shipped suite. The README has a picture of its first screen on a phone.
+func TestAGreenNightSaysWhatItShowed(t *testing.T) {
+	t.Parallel()
+	out, memory := t.TempDir(), t.TempDir()
+	code, stdout, stderr := typed(t, "merge", "--memory", memory, out, filepath.Join(nightsData, "green"))
+	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
+
+	page, _, _ := strings.Cut(string(storedBytes(t, memory, reports.IndexFile)), "<script>") // it would call the page old
+	outputs := []string{stdout, page, string(storedBytes(t, out, reports.IndexFile)), string(storedBytes(t, out, reports.SummaryFile))}
+	for _, text := range outputs {
+		shown, _, _ := strings.Cut(text, "<details")
+		for _, fact := range []string{"10 of 10 runs", "2004 of 2004", "2521 terms", "v1.22.7", "1238", "leader/double-leader", "no simulated disks"} {
+			require.Contains(t, shown, fact)
+		}
+		require.NotContains(t, shown, "22209", "known bugs are folded")
+	}
+
+	if *takePictures { // Chromium's windows are at least 500 pixels wide, but a frame can be narrower
+		frame := fmt.Sprintf(`<body style="margin:0"><iframe src=%q style="border:0;width:400px;height:900px"></iframe>`, writeFile(t, "night.html", page))
+		screenshot(t, writeFile(t, "frame.html", frame), filepath.Join(root, "docs", "green-night.png"), 400, 700)
 	}
 }
 

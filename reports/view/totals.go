@@ -166,10 +166,10 @@ func gapsOf(all []reports.Totals) (gaps []gap) {
 		}
 	}
 
-	allRuns := sum(all, func(t reports.Totals) int { return t.Runs })
 	for _, what := range slices.Sorted(maps.Keys(runs)) {
 		where := Count(runs[what], "run") + " of " + prose.List(servers[what])
-		if runs[what] == allRuns && allRuns > 1 {
+		differs := func(t reports.Totals) bool { return t.Gaps[what] != t.Runs }
+		if runs[what] > 1 && !slices.ContainsFunc(all, differs) {
 			where = "all runs"
 		}
 		gaps = append(gaps, gap{Capital(strings.TrimSuffix(what, ".")), where, runs[what]})

@@ -13,7 +13,7 @@ import (
 
 // The gaps that belong to a sum, and to no single run.
 const (
-	notRecorded = "An earlier release made the run, and recorded no totals."
+	notRecorded = "These totals leave out the runs that an earlier release made."
 	onlyRepeats = "These totals leave out the violations that repeats of findings showed."
 )
 
@@ -58,7 +58,7 @@ func (all totals) add(a Attempt) {
 			all.addTotals(reports.Totals{Server: e.Totals.Server, Gaps: map[string]int{onlyRepeats: 1}})
 		}
 	case e.Totals == nil:
-		all.addTotals(reports.Totals{Server: e.Server, Runs: 1, Gaps: map[string]int{notRecorded: 1}})
+		all.addTotals(reports.Totals{Server: e.Server, Gaps: map[string]int{notRecorded: 1}})
 	default:
 		all.addTotals(*e.Totals)
 	}

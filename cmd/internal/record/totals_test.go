@@ -50,7 +50,7 @@ func TestTotals(t *testing.T) {
 		"a clean repeat":      {[]Attempt{attempt(Repeat, reports.Passed, &valid)}, nil},
 		"a repeat hits":       {[]Attempt{hit}, []reports.Totals{{Server: "etcd", Gaps: map[string]int{onlyRepeats: 1}}}},
 		"the base has it too": {[]Attempt{alsoInBase}, []reports.Totals{invalid}},
-		"an earlier release":  {[]Attempt{attempt(OfCase, reports.Passed, nil)}, []reports.Totals{{Server: "etcd", Runs: 1, Gaps: map[string]int{notRecorded: 1}}}},
+		"an earlier release":  {[]Attempt{attempt(OfCase, reports.Passed, nil)}, []reports.Totals{{Server: "etcd", Gaps: map[string]int{notRecorded: 1}}}},
 		"a control": {
 			[]Attempt{attempt(OfCase, reports.Passed, totalsOf(control, "invalid:linear", reports.Passed))},
 			[]reports.Totals{{Server: "etcd", Controls: 1, Expected: map[string]int{"linear/stale-read": 1}}},
