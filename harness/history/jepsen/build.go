@@ -49,6 +49,7 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 	if aggregates && readsNumber(ops, keyed) {
 		empty = []byte("0") // a counter that does not exist
 	}
+	nilIsValue := deletes(ops, keyed)
 	names := named.names()
 	var last time.Duration
 	unknown := 0 // reads of nil
@@ -95,7 +96,7 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 			}
 		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && aggregates:
 			e.Value = empty
-		case o.kind == history.OK && o.f == "read" && isNil(e.Value):
+		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && !nilIsValue:
 			e.Kind, e.Value, e.Err = history.Fail, nil, "the value read is unknown"
 			unknown++
 		case o.kind == history.Invoke && o.f == "read" && aggregates && isBank(e.Value): // from an exported run
@@ -152,6 +153,17 @@ func unspecified(value []byte) bool {
 // has reports whether some operation has the function f.
 func has(ops []operation, f string) bool {
 	return slices.ContainsFunc(ops, func(o operation) bool { return o.f == f })
+}
+
+// deletes reports whether a history has deletes, which [WriteEDN] records as writes of nil. A client that records a
+// write's value only in the invocation, or only in the completion, does not write nil.
+func deletes(ops []operation, keyed bool) bool {
+	writesNil := func(kind history.Kind) bool {
+		return slices.ContainsFunc(ops, func(o operation) bool {
+			return o.f == "write" && o.kind == kind && (isNil(o.value) || keyed && unspecified(o.value))
+		})
+	}
+	return has(ops, "delete") || writesNil(history.Invoke) && writesNil(history.OK)
 }
 
 // isBank reports whether a value is a [history.Bank].

@@ -161,6 +161,32 @@ func TestWriteEDN(t *testing.T) {
 	require.ErrorContains(t, WriteEDN(&b, h, &key), `no client touched the key "c"`)
 }
 
+func TestWithDeletesNilIsAValue(t *testing.T) {
+	call := func(f, asked, answer string) string {
+		return fmt.Sprintf("{:process 0 :type :invoke :f :%s :value %s} {:process 0 :type :ok :f :%s :value %s}\n",
+			f, asked, f, answer)
+	}
+	read, keyedRead := call("read", "nil", "nil"), call("read", "[1 nil]", "[1 nil]")
+	for name, tt := range map[string]struct {
+		text    string
+		isValue bool
+	}{
+		"delete":                {call("delete", "nil", "nil") + read, true},
+		"delete of another key": {call("delete", "[2 nil]", "[2 nil]") + keyedRead, true},
+		"exported delete":       {call("write", "nil", "nil") + read, true},
+		"exported with a key":   {call("write", "[2 nil]", "[2 nil]") + keyedRead, true},
+		"only invoked with it":  {call("write", "7", "nil") + read, false},
+		"only completed with 7": {call("write", "nil", "7") + read, false},
+		"a pair as the value":   {call("write", "[2 nil]", "[2 nil]") + read, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h, err := ReadEDN(strings.NewReader(tt.text), "h.edn")
+			require.NoError(t, err)
+			require.Equal(t, tt.isValue, strings.HasPrefix(eventsOf(h)[3], "0 ok read"), eventsOf(h))
+		})
+	}
+}
+
 // A mismatch keeps the value that it found, if the history gives one.
 func TestMismatches(t *testing.T) {
 	for text, want := range map[string]string{
