@@ -34,7 +34,7 @@ type counters struct {
 }
 
 // CountBlocks begins to share the counts of a program, whose code keeps them in own. The code must then call the result
-// at each pass that it counts. The function share maps a file into memory.
+// at each pass that it counts, with ^block where no trap may hold it. The function share maps a file into memory.
 func (p *Process) CountBlocks(
 	program, table string, own []uint8, share func(f *os.File, size int) ([]byte, error),
 ) (pass func(block int)) {
@@ -50,7 +50,9 @@ func (p *Process) CountBlocks(
 	defer p.mu.Unlock()
 	p.armBlocks = c.arm
 	return func(block int) {
-		if c.count(block) {
+		if block < 0 {
+			c.count(^block)
+		} else if c.count(block) {
 			c.catch(p, block)
 		}
 	}

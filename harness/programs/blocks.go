@@ -32,13 +32,13 @@ func (b *build) countsBlocksOf(module string) bool {
 
 // mark adds the counters of a file. The names of its functions begin with prefix. Generated code gets none: it is
 // large, busy, and not what a person has changed.
-func (t *blockTable) mark(f *sourceFile, prefix string) {
+func (t *blockTable) mark(f *sourceFile, prefix string, mayHold bool) {
 	if ast.IsGenerated(f.syntax) {
 		return
 	}
 	t.source = sha256.Sum256(slices.Concat(t.source[:], []byte(f.name), f.text))
 	for _, d := range f.syntax.Decls {
-		m := blockMarker{blockTable: t, file: f, function: prefix + ".init"} // for a literal in a variable
+		m := blockMarker{blockTable: t, file: f, function: prefix + ".init", mayHold: mayHold} // in a variable
 		if function, ok := d.(*ast.FuncDecl); ok {
 			m.function = prefix + "." + nameOf(function)
 		}
@@ -68,6 +68,7 @@ type blockMarker struct {
 	*blockTable
 	file     *sourceFile
 	function string
+	mayHold  bool // a trap may hold a goroutine at its blocks
 }
 
 func (m blockMarker) visit(n ast.Node) bool {
@@ -83,8 +84,8 @@ func (m blockMarker) visit(n ast.Node) bool {
 	case *ast.CommClause:
 		m.markClause(n, n.Colon)
 	case *ast.BlockStmt:
-		if len(n.List) > 0 && !isClause(n.List[0]) {
-			m.markList(n.List[0].Pos(), n.List)
+		if list := statements(n); len(list) > 0 && !isClause(list[0]) {
+			m.markList(list[0].Pos(), list)
 		}
 	}
 	return true
@@ -102,7 +103,7 @@ func isClause(s ast.Stmt) bool {
 // taken.
 func (m blockMarker) markClause(clause ast.Stmt, colon token.Pos) {
 	if len(statements(clause)) == 0 {
-		m.add(colon+1, span{clause.Pos(), colon + 1}, 0)
+		m.add(span{clause.Pos(), colon + 1}, 0, colon+1)
 	}
 	m.markList(clause.Pos(), statements(clause))
 }
@@ -123,10 +124,10 @@ func (m blockMarker) markList(from token.Pos, list []ast.Stmt) {
 		if first > 0 {
 			from = list[first].Pos()
 		}
-		m.add(entryOf(list[first]), span{from, parts[0].to}, i+1-first)
+		m.add(span{from, parts[0].to}, i+1-first, entriesOf(list[first], list)...)
 		for _, rest := range parts[1:] {
 			if int(rest.to-rest.from) > len("())") {
-				m.add(entryOf(s), rest, 0)
+				m.add(rest, 0, entriesOf(s, list)...)
 			}
 		}
 		first = i + 1
@@ -162,26 +163,36 @@ func straightParts(s ast.Stmt) (parts []span, ends bool) {
 	return append(parts, rest), ends || len(parts) > 0 || rest.to < s.End()
 }
 
-// entryOf returns the place for the counter of a statement. That is after a label, which a goto may jump to, unless the
-// label must stay with its loop or switch.
-func entryOf(s ast.Stmt) token.Pos {
+// entriesOf returns the places for the counter of a statement in a list. That is after a label, which a goto may jump
+// to. If the label must stay with its loop or switch, they are before it and before each such goto.
+func entriesOf(s ast.Stmt, list []ast.Stmt) []token.Pos {
+	entries := []token.Pos{s.Pos()}
 	labeled, ok := s.(*ast.LabeledStmt)
 	if !ok {
-		return s.Pos()
+		return entries
 	}
 	switch labeled.Stmt.(type) {
 	case *ast.ForStmt, *ast.RangeStmt, *ast.SwitchStmt, *ast.TypeSwitchStmt, *ast.SelectStmt:
-		return s.Pos()
+		ast.Inspect(&ast.BlockStmt{List: list}, func(n ast.Node) bool {
+			if jump, ok := n.(*ast.BranchStmt); ok && jump.Tok == token.GOTO && jump.Label.Name == labeled.Label.Name {
+				entries = append(entries, jump.Pos())
+			}
+			_, hasOwnLabels := n.(*ast.FuncLit)
+			return !hasOwnLabels
+		})
+		return entries
 	}
-	return entryOf(labeled.Stmt)
+	return entriesOf(labeled.Stmt, list)
 }
 
-// add records a block, and inserts the call that counts it.
-func (m blockMarker) add(at token.Pos, code span, statements int) {
+// add records a block, and inserts the calls that count it.
+func (m blockMarker) add(code span, statements int, entries ...token.Pos) {
 	if code.from >= code.to { // it is only the brace of a nested block
 		return
 	}
-	m.file.insert(at, fmt.Sprintf("%s.Pass(%d); ", hookName, len(m.blocks)))
+	for _, at := range entries {
+		m.file.insert(at, fmt.Sprintf("%s.Pass(%d, %t); ", hookName, len(m.blocks), m.mayHold))
+	}
 
 	start := m.file.offsets.PositionFor(code.from, false)
 	end := m.file.offsets.PositionFor(code.to, false)

@@ -2,8 +2,10 @@ package programs
 
 import (
 	"bufio"
+	"context"
 	"go/parser"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -47,8 +50,28 @@ func kind(n int) string {
 	}
 }
 
+func jumps(n int) int {
+	if n > 0 {
+		goto loop // 1
+	}
+	return 0 // 0
+loop:
+	for ; n > 0; n-- { // 2
+		func() {
+			goto loop // 3
+		loop:
+		}()
+		if n == 2 {
+			n--
+			goto loop // 1
+		}
+		continue loop // 2
+	}
+	return 1;; // 1
+}
+
 func main() {
-	tries := 0 // 1
+	tries := jumps(3) - 1 // 1
 again:
 	tries++ // 3
 	if tries < 3 {
@@ -124,12 +147,68 @@ func TestCountersSurviveAKill(t *testing.T) {
 	}
 }
 
+// A goroutine that sleeps while it is pinned to its processor crashes the program.
+func TestAPackageThatLinksToTheRuntimeIsCountedButNotHeld(t *testing.T) {
+	ownCache(t)
+	dir := treeOf(t, map[string]string{
+		"main.go": `package main
+import ("time"; "example.test/kv/pin")
+func main() {
+	println("up")
+	for range time.Tick(time.Millisecond) { pin.Count() }
+}`,
+		"pin/empty.s": "",
+		"pin/link.go": `package pin
+import _ "unsafe"
+//go:linkname procPin runtime.procPin
+func procPin() int
+//go:linkname procUnpin runtime.procUnpin
+func procUnpin()`,
+		"pin/count.go": "package pin\nvar n int\nfunc Count() { if procPin() >= 0 { n++ }; procUnpin() }",
+	})
+	program, _ := mustBuild(t, Recipe{Name: "kv", Local: true, Checkout: &Checkout{Dir: dir}})
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	require.NoError(t, free.Close())
+	counters := filepath.Join(t.TempDir(), "counters")
+	server := exec.CommandContext(t.Context(), program)
+	server.Env = []string{failpoint.Env + "=" + free.Addr().String(), failpoint.CountersEnv + "=" + counters}
+	stderr, err := server.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, server.Start())
+	t.Cleanup(func() { _ = server.Wait() })
+	_, err = bufio.NewReader(stderr).ReadString('\n')
+	require.NoError(t, err)
+
+	profile, err := failpoint.ReadCounters(counters, "")
+	require.NoError(t, err)
+	blocks, err := profile.Blocks()
+	require.NoError(t, err)
+	require.Equal(t, "pin.Count", blocks[1].Function)
+	trap := failpoint.Trap{Program: profile.Program, Blocks: []byte{1 << 1}, Hold: true}
+	client := failpoint.New(func(ctx context.Context) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", free.Addr().String())
+	})
+	require.Eventually(t, func() bool {
+		_, err := client.Set(t.Context(), trap)
+		return err == nil
+	}, time.Minute, time.Millisecond)
+
+	passes := func() uint32 {
+		profile, err := failpoint.ReadCounters(counters, "")
+		require.NoError(t, err)
+		return profile.Passes[1]
+	}
+	before := passes()
+	require.Eventually(t, func() bool { return passes() > before+1 }, 10*time.Second, time.Millisecond)
+}
+
 func TestTheNameOfABlockFollowsItsCode(t *testing.T) {
 	names := func(body string) (all []string) {
 		f, err := parseSource("m/wal.go", []byte("package wal\nfunc f() {\n"+body+"\n}"), parser.ParseComments)
 		require.NoError(t, err)
 		var table blockTable
-		table.mark(f, "wal")
+		table.mark(f, "wal", true)
 		table.finish()
 		for _, b := range table.blocks {
 			all = append(all, b.Name())

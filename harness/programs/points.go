@@ -47,16 +47,19 @@ var (
 )
 
 //go:norace
-func Pass(block int) {
+func Pass(block int, mayHold bool) {
 	if Passes[block] != %d {
-		count(block)
+		count(block, mayHold)
 	}
 }
 
 //go:norace
 //go:noinline
-func count(block int) {
+func count(block int, mayHold bool) {
 	Passes[block]++
+	if !mayHold {
+		block = ^block
+	}
 	if share := Counter.Load(); share != nil {
 		(*share)(block)
 	}
@@ -150,9 +153,10 @@ func (b *build) addPoints() error {
 			return err
 		}
 		before := len(points)
+		mayHold := !slices.ContainsFunc(files, func(f *sourceFile) bool { return runtimeLink.Match(f.text) })
 		for _, f := range files {
 			points = append(points, f.points...)
-			table.mark(f, p.prefix())
+			table.mark(f, p.prefix(), mayHold)
 			f.importHook()
 			if err := os.WriteFile(p.copied(b.dir, path.Base(f.name)), f.result(), 0o644); err != nil {
 				return err

@@ -104,6 +104,9 @@ func (w *rewriter) rewrite(f *sourceFile) {
 	f.enableGofail()
 }
 
+// runtimeLink finds a link to the runtime's internals. After some of them, such as procPin, a goroutine must not sleep.
+var runtimeLink = regexp.MustCompile(`(?m)^//go:linkname \w+ \S*runtime[._]`)
+
 // gofailComment finds the gofail comments that a module's authors wrote. If a failpoint's variable is a string, the
 // comments directly after it are code that returns the string as an error. Other code stays commented out.
 var gofailComment = regexp.MustCompile(
@@ -313,17 +316,20 @@ func nameOf(f *ast.FuncDecl) string {
 	}
 }
 
-// statements returns the list of statements that a node holds, if it does.
-func statements(n ast.Node) []ast.Stmt {
+// statements returns the statements that a node holds, without empty ones, which may follow a function's last return.
+func statements(n ast.Node) (list []ast.Stmt) {
 	switch n := n.(type) {
 	case *ast.BlockStmt:
-		return n.List
+		list = n.List
 	case *ast.CaseClause:
-		return n.Body
+		list = n.Body
 	case *ast.CommClause:
-		return n.Body
+		list = n.Body
 	}
-	return nil
+	return slices.DeleteFunc(slices.Clone(list), func(s ast.Stmt) bool {
+		_, empty := s.(*ast.EmptyStmt)
+		return empty
+	})
 }
 
 // waitingCall returns the call with which a statement waits before it enters any block that it contains, or nil.
