@@ -52,7 +52,8 @@ func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error)
 		Target: system.Entry, Version: system.Entry.Built(system.Versions[0], s.Bugs), OtherVersions: test.OtherVersions,
 		Sunder: test.About.Build["sunder"], Nodes: s.Nodes, Faults: s.mayNeed(test, demands),
 	}
-	if s.randomLimits {
+	countsBlocks := test.RecordFailpoints && slices.Contains(system.Can(), capability.Failpoints)
+	if s.randomLimits || countsBlocks {
 		p.Config.Faults = append(p.Config.Faults, ownBuild)
 	}
 	for _, d := range demands {

@@ -2,6 +2,8 @@ package spec
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
@@ -221,5 +224,25 @@ func TestLimitsOnAnOpenedFleet(t *testing.T) {
 		require.Equal(t, !c.built, strings.Contains(about.Command, "--limits ''"))
 		require.Equal(t, !c.built, len(about.Unchecked) > 0)
 		require.Equal(t, c.built && c.args == "", slices.Contains(about.Drawn, "limits"))
+	}
+}
+
+// Only nodes with failpoints share their counters, from which a search has its coverage.
+func TestARunOfASearchCountsBlocksWithAnyNemesis(t *testing.T) {
+	var text strings.Builder
+	require.NoError(t, ledger.New("etcd").Encode(&text))
+	file := filepath.Join(t.TempDir(), ledger.File)
+	require.NoError(t, os.WriteFile(file, []byte(text.String()), 0o644))
+	for _, nemesis := range []string{"none", "pause"} {
+		s, p, err := plan(t, "--profile", ProfileFixed, "--nemesis", nemesis)
+		require.NoError(t, err)
+		require.NotContains(t, p.Config.Faults, ownBuild)
+
+		s.Ledger = file
+		p, err = s.Plan()
+		require.NoError(t, err)
+		require.NoError(t, targetset.Close(p.Test.Target))
+		require.Contains(t, p.Config.Faults, ownBuild)
+		require.NotContains(t, p.Config.Required, ownBuild)
 	}
 }
