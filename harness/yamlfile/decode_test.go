@@ -73,6 +73,22 @@ func TestErrorsQuoteNoValue(t *testing.T) {
 	}
 }
 
+func TestAValueThatLooksLikeATagIsRefused(t *testing.T) {
+	for _, value := range []string{"!$.secret", "! $.secret", "!!$.secret", "!($.secret == 1)", "!secret"} {
+		for _, form := range []string{"text: %s", "text: %s\n", "text: %s\nport: 1", "{text: %s}", "words: [%s, a]"} {
+			text := fmt.Sprintf(form, value)
+			_, err := decoded(text)
+			require.ErrorContains(t, err, "for a tag; put it in quotes", text)
+			require.ErrorContains(t, err, "f.yaml:1:", text)
+			require.NotContains(t, err.Error(), "secret")
+		}
+	}
+	for _, text := range []string{"text: '!a'", "text: a !b", "text: a # !b", "text: |\n  !a\n"} {
+		_, err := decoded(text)
+		require.NoError(t, err, text)
+	}
+}
+
 func TestKeysAreLimitedInEachMapping(t *testing.T) {
 	var text strings.Builder
 	text.WriteString("any:\n")

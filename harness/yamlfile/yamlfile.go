@@ -85,7 +85,7 @@ func Load(path string, v any) (*Document, error) {
 func Parse(name string, text []byte) (*Document, error) {
 	d := &Document{name: name}
 	bodies, err := parseBodies(text)
-	switch {
+	switch err = cmp.Or(checkTags(text), err); {
 	case err != nil:
 	case len(bodies) > 1:
 		err = errorAt(bodies[1], "the file has a second YAML document, but only one is allowed")
@@ -203,6 +203,20 @@ func checkSpaces(tokens token.Tokens) error {
 		indent := strings.Repeat(" ", max(0, t.Position.Column-1))
 		if err := findNoBreakSpace(indent+t.Value, t.Position.Line); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkTags refuses all tags but YAML's own. They begin a value such as !$.found, and the parser would drop them.
+func checkTags(text []byte) error {
+	text, _ = normalize(text)                               // parseBodies reports the error
+	for _, t := range lexer.Tokenize(string(text) + "\n") { // the lexer omits a tag at the very end
+		_, isStandard := token.ReservedTagKeywordMap[token.ReservedTagKeyword(t.Value)]
+		isTag := t.Type == token.TagType || strings.Contains(t.Error, "tag character")
+		if isTag && !isStandard {
+			return placedError{fmt.Errorf("%d:%d: YAML takes a value that begins with ! for a tag; put it in quotes",
+				t.Position.Line, t.Position.Column)}
 		}
 	}
 	return nil
