@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/theory/jsonpath"
+	"github.com/theory/jsonpath/spec"
 )
 
 // errAbsent reports that a JSON path does not exist.
@@ -102,6 +103,7 @@ func parseCondition(text string) (holds func(body []byte) bool, err error) {
 	if len(segments) != 1 || len(segments[0].Selectors()) != 1 {
 		return nil, fmt.Errorf("%q is not one expression", text)
 	}
+	testTruth(segments[0].Selectors()[0].(*spec.FilterSelector).LogicalOr)
 	return func(body []byte) bool {
 		document, err := decodeJSON(body)
 		if err != nil {
@@ -109,6 +111,35 @@ func parseCondition(text string) (holds func(body []byte) bool, err error) {
 		}
 		return len(segments[0].Select([]any{document}, document)) > 0
 	}, nil
+}
+
+// testTruth makes each bare field a test of its value. In JSONPath, $.success holds even for false, because it exists.
+func testTruth(expression spec.LogicalOr) {
+	for _, terms := range expression {
+		for i, term := range terms {
+			switch term := term.(type) {
+			case *spec.ParenExpr:
+				testTruth(term.LogicalOr)
+			case *spec.NotParenExpr:
+				testTruth(term.LogicalOr)
+			case *spec.ExistExpr:
+				terms[i] = spec.Paren(truthOf(term.PathQuery))
+			case *spec.NonExistExpr:
+				terms[i] = spec.NotParen(truthOf(term.PathQuery))
+			}
+		}
+	}
+}
+
+// truthOf returns the test that a query selects something, and that a single field is true as in JavaScript.
+func truthOf(query *spec.PathQuery) spec.LogicalAnd {
+	test := spec.And(spec.Existence(query))
+	if field := query.Singular(); field != nil {
+		for _, untrue := range []any{false, nil, 0, ""} {
+			test = append(test, spec.Comparison(field, spec.NotEqualTo, spec.Literal(untrue)))
+		}
+	}
+	return test
 }
 
 // scalar returns a decoded string or number as text, and null as nil. It reports false for other types.

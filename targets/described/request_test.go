@@ -104,6 +104,27 @@ func TestOutcomesByBody(t *testing.T) {
 	require.Nil(t, value)
 }
 
+func TestABareFieldIsATestOfItsValue(t *testing.T) {
+	for body, want := range map[string]bool{
+		`{"a": true}`: true, `{"a": "not leader"}`: true, `{"a": 7}`: true, `{"a": {}}`: true, `{"a": []}`: true,
+		`{"a": false}`: false, `{"a": null}`: false, `{"a": 0}`: false, `{"a": 0.0}`: false, `{"a": ""}`: false,
+		`{}`: false, `no JSON`: false,
+	} {
+		for condition, negates := range map[string]bool{
+			`$.a`: false, `$["a"]`: false, `$.b || ($.a && !$.c)`: false, `!$.a`: true, `!($.b || $.a)`: true,
+		} {
+			holds, err := parseCondition(condition)
+			require.NoError(t, err)
+			require.Equal(t, want != negates, holds([]byte(body)), "%s in %s", condition, body)
+		}
+	}
+	for _, condition := range []string{`$.a == false`, `count($.a) == 1`, `$[?@ == false]`} {
+		holds, err := parseCondition(condition)
+		require.NoError(t, err)
+		require.True(t, holds([]byte(`{"a": false}`)), condition)
+	}
+}
+
 // A declared flag reaches every template, and only the other flags become arguments of members.
 func TestFlags(t *testing.T) {
 	d, err := Parse("db.yaml", []byte(`program: sh
