@@ -32,7 +32,7 @@ func targetFrom(t *testing.T, text string) target.Target {
 }
 
 const overHTTP = `program: sh
-read: {method: GET, path: "/{{.Client}}-{{.Sequence}}"}
+read: {method: GET, path: "/{{.Client}}-{{.Sequence}}?key={{.Key}}"}
 write: {method: PUT, path: "/{{.Key}}", body: "{{.Value}}", failed: [307]}
 `
 

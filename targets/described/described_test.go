@@ -24,7 +24,7 @@ ports: [peer, client]
 ready: /ready
 read: {method: GET, path: "/{{.Key}}", value: value, absent: [404]}
 write: {method: PUT, path: "/{{.Key}}", body: '{{json .Value}}', failed: [503]}
-cas: {method: POST, path: "/{{.Key}}", body: '{{.Old}}', mismatch: [409]}
+cas: {method: POST, path: "/{{.Key}}", body: '{{.Old}} {{.Value}}', mismatch: [409]}
 status: {path: /status, leader: leader}
 claim: 'leads (\d+)'
 `
@@ -57,6 +57,15 @@ func TestDescriptionsAreChecked(t *testing.T) {
 		{`GET, path: "/{{.Key}}"`, `GET, path: "{{.Key}}"`, "db.yaml:8:27: read.path: "},
 		{"method: GET, ", "", "db.yaml:8:7: read.method: it is missing"},
 		{"absent: [404]", "mismatch: [404]", "only a cas compares"},
+		{"method: PUT", "method: get", `write.method: "get" is not one word in capital letters`},
+		{"method: PUT", "method: 'POST '", `write.method: "POST " is not one word`},
+		{"failed: [503]", "ok: []", "write.ok: the list is empty"},
+		{`GET, path: "/{{.Key}}"`, `GET, path: "/{key}"`, "read: the request must use {{.Key}}"},
+		{`PUT, path: "/{{.Key}}"`, `PUT, path: "/{key}"`, "write: the request must use {{.Key}}"},
+		{"{{json .Value}}", "value", "write: the request must use {{.Value}}"},
+		{"{{.Old}}", "old", "cas: the request must use {{.Old}}"},
+		{"claim: ", "delete: {method: DELETE, path: '/{key}'}\nclaim: ", "delete: the request must use {{.Key}}"},
+		{"claim: ", "add: {method: PUT, path: /}\nremove: {method: PUT, path: /}\nclaim: ", "same for all members"},
 		{"method: PUT", "method: GET", "db.yaml:9:17: write.method: HTTP allows a GET to be sent twice"},
 		{"leader: leader}", "leader: leader, exact: true, role: role}", "status.exact: it needs role and term"},
 		{"failed: [503]", "absent: [503]", "only a read can find a key absent"},

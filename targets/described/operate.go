@@ -62,6 +62,8 @@ func (d *Description) checkOperatorRequests() (field string, err error) {
 			return field, errors.New("transfer needs a status, which shows who leads")
 		case d.offers(requestAdd) != d.offers(requestRemove) && (name == requestAdd || name == requestRemove):
 			return field, errors.New("sunder replaces members, so it needs both add and remove")
+		case name == requestRemove && d.Remove != nil && !d.namesMember(d.Remove):
+			return field, errors.New("the request is the same for all members; name one, as with {{.Node}}")
 		}
 	}
 	return "", nil
@@ -106,8 +108,11 @@ func (d *Description) differs(r *Request, a, b Peer) bool {
 
 // namesReceiver reports whether a transfer says who is to lead. Otherwise the leader chooses.
 func (d *Description) namesReceiver() bool {
-	return d.Driver.understands(requestTransfer) ||
-		d.differs(d.Transfer, d.samplePeer(0, "127.0.0.1"), d.samplePeer(1, "127.0.0.2"))
+	return d.Driver.understands(requestTransfer) || d.namesMember(d.Transfer)
+}
+
+func (d *Description) namesMember(r *Request) bool {
+	return d.differs(r, d.samplePeer(0, "127.0.0.1"), d.samplePeer(1, "127.0.0.2"))
 }
 
 // addsByAddress reports whether the members learn the address of a new one from sunder's request.

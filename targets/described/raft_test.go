@@ -32,7 +32,8 @@ func TestTheLibraryIsKnown(t *testing.T) {
 		"no transport": {etcd, status, []string{"leader"}, []history.Trait{history.ImpliedClaims}, false},
 		"no status":    {hashicorp, "", []string{"wire"}, []history.Trait{history.ImpliedTransport}, false},
 		"members that join": {
-			hashicorp, status + "add: {method: PUT, path: /}\nremove: {method: PUT, path: /}", []string{"leader", "wire"},
+			hashicorp, status + "add: {method: PUT, path: /}\nremove: {method: PUT, path: '/{{.Node}}'}",
+			[]string{"leader", "wire"},
 			[]history.Trait{history.ImpliedClaims, history.ImpliedTransport}, false,
 		},
 		"stated voters": {"", "raft: {protocol: hashicorp/raft, all_vote: true}", []string{"wire"}, nil, true},

@@ -19,7 +19,7 @@ import (
 // A response has one of four outcomes: "failed", "absent", "mismatch" or "ok". Any other response and a timeout leave a
 // write indeterminate. sunder does not send a request again after a redirect.
 type Request struct {
-	// Method is the HTTP method, which is required. A request that changes a key cannot use GET, which may be sent twice.
+	// Method is the HTTP method in capitals. It is required. A change of a key cannot use GET, which may be sent twice.
 	Method string `yaml:"method"`
 	// Path is the path and query. It begins with a slash.
 	Path string `yaml:"path"`
@@ -187,8 +187,23 @@ func (d *Description) checkRequests() (field string, err error) {
 		if field, err := requests[name].check(name); err != nil {
 			return subfield(name, field), err
 		}
+		hasKeys := d.Read.uses(".Key") || d.Write.uses(".Key") // otherwise the system is a single register
+		for _, variable := range neededVariables[name] {
+			if hasKeys && !requests[name].uses(variable) {
+				return name, fmt.Errorf("the request must use {{%s}}", variable)
+			}
+		}
 	}
 	return "", nil
+}
+
+// neededVariables has the fields of [Call] without which a server cannot execute an operation.
+var neededVariables = map[string][]string{
+	opRead: {".Key"}, opWrite: {".Key", ".Value"}, opCAS: {".Key", ".Old", ".Value"}, opDelete: {".Key"},
+}
+
+func (r *Request) uses(variable string) bool {
+	return strings.Contains(fmt.Sprint(r.Path, r.Headers, r.Body, r.Value), variable)
 }
 
 // check validates the request for an operation, or for a step of the setup, and fills in its defaults.
@@ -199,13 +214,17 @@ func (r *Request) check(op string) (field string, err error) {
 	switch compares := len(r.Mismatch) > 0 || r.MismatchIf != ""; {
 	case r.Method == "":
 		return "method", errors.New("it is missing: use GET for a read, and PUT, POST or DELETE for a change")
+	case strings.ContainsFunc(r.Method, func(c rune) bool { return (c < 'A' || c > 'Z') && c != '-' }):
+		return "method", fmt.Errorf("%q is not one word in capital letters, such as PUT", r.Method)
+	case len(r.OK) == 0:
+		return "ok", errors.New("the list is empty, so the request can never succeed")
 	case !strings.HasPrefix(r.Path, "/"):
 		return "path", fmt.Errorf("%q does not begin with a slash", r.Path)
 	case (op == opWrite || op == opCAS || op == opDelete) && slices.Contains(resent, r.Method):
 		return "method", fmt.Errorf("HTTP allows a %s to be sent twice, "+
 			"so it must not change anything; use PUT or POST", r.Method)
 	case op != opRead && (len(r.Absent) > 0 || r.AbsentIf != ""):
-		return "absent", errors.New("only a read can find a key absent")
+		return "absent", errors.New("only a read can find a key absent; if that is a success, write `ok: [200, 404]`")
 	case op != opRead && r.Value != "":
 		return "value", errors.New("only a read has a value")
 	case op != opCAS && compares:

@@ -16,10 +16,10 @@ const byBody = `program: sh
 flags: {level: strong}
 headers: {Authorization: 'Bearer {{flag "level"}}', Host: db.test}
 read: {method: GET, path: '/?level={{flag "level"}}', value: '$["{{.Key}}"][0]', absent_if: '$.error == "no key"'}
-write: {method: PUT, path: /}
+write: {method: PUT, path: '/{{.Key}}/{{.Value}}'}
 cas:
   method: POST
-  path: /
+  path: /{{.Key}}/{{.Value}}
   headers: {If-Match: "{{.Old}}", content-type: text/sql}
   body: "{}"
   ok_if: $.changed == 1

@@ -12,7 +12,7 @@ volatile: &yes True
 arguments: &all [1.10, 0022, 0x1F, 1e3, 1_000, .inf, *yes, &version 2.0, "3.0"]
 environment: {VERSION: *version, UMASK: 007}
 read: &read {method: GET, path: "/{{.Key}}", absent: [0x194]}
-write: {method: PUT, path: "/{{.Key}}", body: 1.50}
+write: {method: PUT, path: "/{{.Key}}/{{.Value}}", body: 1.50}
 `))
 	require.NoError(t, err)
 	require.True(t, d.Volatile)
