@@ -150,13 +150,13 @@ type Description struct {
 type Status struct {
 	// Path is the path of a GET request to the port "client".
 	Path string `yaml:"path"`
-	// Role is the position of a string that is "leader", in any letter case, on the leader. Without it, a member leads
-	// if it names itself as the leader.
+	// Role is the position of a value that is true, "leader" or "StateLeader", in any letter case, on the leader.
+	// Without it, a member leads if it names itself as the leader.
 	Role string `yaml:"role"`
 	// Term is the position of the member's term, a number.
 	Term string `yaml:"term"`
 	// Leader is the position of the leader: null, a node name such as "n1", a member's "host:port" or URL, or a host
-	// that only one member has.
+	// that only one member has. Any other ID, such as a number, needs Role, which then decides who leads.
 	Leader string `yaml:"leader"`
 	// Exact is true if the member reads Role and Term atomically. sunder then checks that no term has two leaders.
 	// Add the checker monotonic only if the member also syncs a term before it reports it.
@@ -339,7 +339,7 @@ func (d *Description) checkTemplates() (field string, err error) {
 }
 
 func (d *Description) checkStatus() (field string, err error) {
-	for field, path := range map[string]string{"ready": d.Ready, "status.path": d.Status.path()} {
+	for field, path := range map[string]string{"ready": d.Ready, "status.path": cmp.Or(d.Status, &Status{}).Path} {
 		if path != "" && !strings.HasPrefix(path, "/") {
 			return field, fmt.Errorf("%q does not begin with a slash", path)
 		}
@@ -360,13 +360,6 @@ func (d *Description) checkStatus() (field string, err error) {
 		}
 	}
 	return "", nil
-}
-
-func (s *Status) path() string {
-	if s == nil {
-		return ""
-	}
-	return s.Path
 }
 
 func (d *Description) checkExpressions() (field string, err error) {

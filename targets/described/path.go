@@ -40,8 +40,8 @@ func decodeJSON(body []byte) (document any, err error) {
 	return document, nil
 }
 
-// jsonAt returns the string or number at a path in a JSON document, or nil for null.
-func jsonAt(body []byte, path string) (*string, error) {
+// valueAt returns the value at a path in a JSON document.
+func valueAt(body []byte, path string) (any, error) {
 	document, err := decodeJSON(body)
 	if err != nil {
 		return nil, err
@@ -54,11 +54,16 @@ func jsonAt(body []byte, path string) (*string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	value, ok := scalar(found)
-	if !ok {
-		return nil, fmt.Errorf("%s is neither a string nor a number", path)
+	return found, nil
+}
+
+// jsonAt returns the string or number at a path in a JSON document, or nil for null.
+func jsonAt(body []byte, path string) (*string, error) {
+	found, err := valueAt(body, path)
+	if value, ok := scalar(found); ok {
+		return value, err
 	}
-	return value, nil
+	return nil, fmt.Errorf("%s is neither a string nor a number", path)
 }
 
 func byNames(now any, path string) (any, error) {

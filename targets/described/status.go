@@ -52,18 +52,22 @@ func (t *Target) statusByHTTP(ctx context.Context, n node.Node) (history.Status,
 		return s, err
 	}
 	if leader != nil {
-		if s.Leader, err = t.directory.node(*leader); err != nil {
-			return s, fmt.Errorf("%s: %w", where.Leader, err)
+		s.Leader, err = t.directory.node(*leader)
+		if err != nil && (where.Role == "" || !idForm.MatchString(*leader)) {
+			return s, fmt.Errorf("%s: %w; for IDs, give role too, or use a driver", where.Leader, err)
 		}
 	}
 	switch {
 	case where.Role != "":
-		role, err := jsonAt(body, where.Role)
+		role, err := valueAt(body, where.Role)
 		if err != nil || role == nil {
-			return s, errors.Join(err, missing(role, where.Role))
+			return s, cmp.Or(err, fmt.Errorf("%s is null", where.Role))
 		}
-		if s.Role, err = roleIn(*role); err != nil {
-			return s, fmt.Errorf("%s: %w", where.Role, err)
+		if s.Role, err = roleIn(fmt.Sprint(role)); err != nil {
+			return s, fmt.Errorf("%s: %w; a driver can translate it", where.Role, err)
+		}
+		if leader != nil && *leader != "" && s.Leader == "" { // an ID such as 1 may be any node's, so the roles decide
+			s.Leader = t.directory.lastLeader(n.Name(), s.Role == "leader")
 		}
 	case s.Leader == n.Name():
 		s.Role = "leader"
@@ -71,7 +75,7 @@ func (t *Target) statusByHTTP(ctx context.Context, n node.Node) (history.Status,
 	if where.Term != "" {
 		term, err := jsonAt(body, where.Term)
 		if err != nil || term == nil {
-			return s, errors.Join(err, missing(term, where.Term))
+			return s, cmp.Or(err, fmt.Errorf("%s is null", where.Term))
 		}
 		if s.Term, err = strconv.ParseUint(*term, 10, 64); err != nil {
 			return s, fmt.Errorf("%s: %w", where.Term, err)
@@ -84,19 +88,19 @@ func (t *Target) statusByHTTP(ctx context.Context, n node.Node) (history.Status,
 var (
 	nodeForm = regexp.MustCompile(`^n[0-9]{1,5}$`)
 	roleForm = regexp.MustCompile(`^[a-z][a-z0-9_ -]{0,39}$`)
+	idForm   = regexp.MustCompile(`^[\w-]{1,64}$`)
 )
+
+// roleNames translates truth values, and the roles in the status of etcd-io/raft.
+var roleNames = map[string]string{
+	"true": "leader", "false": "follower", "stateleader": "leader", "statefollower": "follower",
+	"statecandidate": "candidate", "stateprecandidate": "pre-candidate",
+}
 
 func roleIn(text string) (string, error) {
 	role := strings.ToLower(text)
 	if !roleForm.MatchString(role) {
 		return "", fmt.Errorf("%.40q is not a role", text)
 	}
-	return role, nil
-}
-
-func missing(found *string, path string) error {
-	if found == nil {
-		return fmt.Errorf("%s is null", path)
-	}
-	return nil
+	return cmp.Or(roleNames[role], role), nil
 }

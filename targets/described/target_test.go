@@ -123,6 +123,38 @@ func TestStatusValidation(t *testing.T) {
 	}
 }
 
+func TestCommonFormsOfAStatus(t *testing.T) {
+	var answer string
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, answer)
+	}))
+	t.Cleanup(server.Close)
+	for _, tt := range []struct{ fields, answer, role, leader, err string }{
+		{"role: r", `{"r": "StateLeader"}`, "leader", "n1", ""},
+		{"role: r", `{"r": "StatePreCandidate"}`, "pre-candidate", "", ""},
+		{"role: r", `{"r": true}`, "leader", "n1", ""},
+		{"role: r", `{"r": false}`, "follower", "", ""},
+		{"role: r, leader: l", `{"r": "StateLeader", "l": "12c"}`, "leader", "n1", ""},
+		{"role: r, leader: l", `{"r": "StateFollower", "l": 1}`, "follower", "", ""}, // 1 need not be n1
+		{"role: r, leader: l", `{"r": true, "l": "10.0.0.9:1"}`, "", "", "is not a node name"},
+		{"leader: l", `{"l": 1}`, "", "", "give role too, or use a driver"},
+		{"role: r", `{"r": 2}`, "", "", `"2" is not a role; a driver can`},
+	} {
+		t.Run(tt.answer, func(t *testing.T) {
+			answer = tt.answer
+			system := targetFrom(t, overHTTP+"status: {path: /, "+tt.fields+"}").(target.StatusReporter)
+			s, err := system.Status(t.Context(), fakeNode{addr: server.Listener.Addr().String()})
+			if tt.err != "" {
+				require.ErrorContains(t, err, tt.err)
+				return
+			}
+			require.NoError(t, err)
+			require.Equal(t, tt.role, s.Role)
+			require.Equal(t, tt.leader, s.Leader)
+		})
+	}
+}
+
 func TestPathsInAnswers(t *testing.T) {
 	answer := `{"a": {"b": "x", "n": 12345678901234567890, "none": null, "list": []}, "r0.1": [{"n": 1, "name": "one"}, {"n": 2.50}]}`
 	for path, want := range map[string]string{"a.b": "x", "a.n": "12345678901234567890",
