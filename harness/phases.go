@@ -86,15 +86,18 @@ func (r *runner) launch(ctx context.Context, endLoad func()) error {
 	r.tap.add(observe.StartTap(r.cluster, r.started, r.record, r.events, r.guard))
 	launching, cancel := context.WithTimeout(ctx, r.test.LaunchTimeout)
 	defer cancel()
-	if err := r.cluster.Launch(launching, r.output); err != nil {
-		return errors.Join(err, r.inspect(ctx))
+	err := r.cluster.Launch(launching, r.output)
+	if err == nil {
+		r.startPolls()
+		err = r.cluster.Serving(launching)
 	}
-
-	r.startPolls()
-	if err := r.cluster.Serving(launching); err != nil {
-		return errors.Join(err, r.inspect(ctx))
+	if err == nil {
+		return r.describeLaunched(ctx)
 	}
-	return r.describeLaunched(ctx)
+	if t, ok := r.test.Target.(interface{ StatusAnswers(members []string) string }); ok { // its file may misread them
+		err = fmt.Errorf("%w%s", err, t.StatusAnswers(r.cluster.Members()))
+	}
+	return errors.Join(err, r.inspect(ctx))
 }
 
 // startPolls begins to record the members' disks, statuses, states and waits for a CPU.

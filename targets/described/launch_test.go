@@ -245,6 +245,17 @@ func TestFailuresOfTheStartAreExplained(t *testing.T) {
 	}
 }
 
+func TestALaunchThatFailsShowsTheStatuses(t *testing.T) {
+	test, err := sunder.WithDefaults(harness.Test{
+		Target: pickyTarget(t, "$.leaders[0]", "misspelt"), Nodes: 1, Lanes: sunder.NoFaults(),
+		Fleet: local.New(t.TempDir(), 0), LaunchTimeout: 3 * time.Second, Dir: t.TempDir(),
+	})
+	require.NoError(t, err)
+	err = harness.Run(t.Context(), &test)
+	require.ErrorContains(t, err, "knows no leader")
+	require.ErrorContains(t, err, `The last status of n1 was {"leaders":`)
+}
+
 func TestWhatAFileNeedsOfTheFleet(t *testing.T) {
 	for added, want := range map[string][]capability.Name{
 		`arguments: ['{{.Addrs "peer"}}', '{{.Self.Addr "client"}}']`:  nil,

@@ -35,6 +35,16 @@ func (t *reporting) Status(ctx context.Context, n node.Node) (history.Status, er
 	return s, err
 }
 
+// StatusAnswers returns a line for the last status of each of the members, to follow the error of a launch.
+func (t *reporting) StatusAnswers(members []string) (lines string) {
+	for _, name := range members {
+		if answer, ok := t.statuses.LoadAndDelete(name); ok {
+			lines += fmt.Sprintf("\nThe last status of %s was %s", name, answer)
+		}
+	}
+	return lines
+}
+
 func (t *Target) statusByHTTP(ctx context.Context, n node.Node) (history.Status, error) {
 	where := t.description.Status
 	c := newClient(t.description, n.Addr(portClient))
@@ -43,6 +53,7 @@ func (t *Target) statusByHTTP(ctx context.Context, n node.Node) (history.Status,
 	if err != nil {
 		return history.Status{}, err
 	}
+	t.statuses.Store(n.Name(), shortened(body))
 	s := history.Status{Vague: !where.Exact}
 	var leader *string
 	if where.Leader != "" {

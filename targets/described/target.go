@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -35,6 +36,7 @@ type Target struct {
 	shards      http.Transport // shared by the clients of a sharded target, which change members at most calls
 	driverExits atomic.Int32   // consecutive drivers that exited before becoming ready
 	transfers   atomic.Uint32  // those for which the target chose the receiver
+	statuses    sync.Map       // each member's last answer to the HTTP status, as printable text
 }
 
 var _ interface {
