@@ -130,7 +130,8 @@ func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, forma
 	logs := filepath.Join(test.Dir, history.LogDir)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w\nThe node logs are in %s. If the system is only slow, raise --timeout", err, logs)
+		return fmt.Errorf("%w\nThe node logs are in %s. If the system is only slow, raise --timeout. "+
+			"If the file cannot describe its answers, write a driver", err, logs)
 	case slices.ContainsFunc(steps, func(s trial.Step) bool { return s.Problem != "" && !s.Bug }):
 		fmt.Fprintf(cmd.ErrOrStderr(), "The target file does not work yet. The node logs are in %s.\n", logs)
 		return cmdline.ExitCode(child.Usage)

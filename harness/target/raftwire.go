@@ -36,7 +36,8 @@ func (w RaftWire) Validate() error {
 	known := []string{string(EtcdRaft), string(HashicorpRaft)}
 	switch {
 	case !slices.Contains(known, string(w.Protocol)):
-		return fmt.Errorf("unknown Raft protocol %q; choose from %s", w.Protocol, strings.Join(known, ", "))
+		return fmt.Errorf("unknown Raft protocol %q; choose from %s; with another transport, leave out the field raft",
+			w.Protocol, strings.Join(known, ", "))
 	case w.Prefix != "" && w.Protocol != HashicorpRaft:
 		return fmt.Errorf("only %s can have a prefix", HashicorpRaft)
 	}

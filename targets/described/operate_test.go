@@ -20,7 +20,7 @@ const operated = whole + `delete: {method: DELETE, path: "/{{.Key}}", failed: [5
 transfer: {method: POST, path: "/transfer?to={{.Node}}", failed: [503]}
 snapshot: {method: POST, path: "/snapshot/{{.Node}}"}
 add: {method: POST, path: '/add?id={{.Number}}.{{.Incarnation}}&at={{.Addr "peer"}}'}
-remove: {method: POST, path: "/remove?id={{.Number}}.{{.Incarnation}}"}
+remove: {method: POST, path: "/remove?id={{json .Number}}.{{.Incarnation}}"}
 `
 
 // placedTarget returns the target of a file, in a cluster of three.

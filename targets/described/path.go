@@ -40,7 +40,6 @@ func decodeJSON(body []byte) (document any, err error) {
 	return document, nil
 }
 
-// valueAt returns the value at a path in a JSON document.
 func valueAt(body []byte, path string) (any, error) {
 	document, err := decodeJSON(body)
 	if err != nil {

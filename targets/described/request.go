@@ -133,7 +133,7 @@ func (d *Description) condition(text string, data any) (holds func(body []byte) 
 func (d *Description) fillRequest(r *Request, data any) (field string, err error) {
 	for field, text := range map[string]string{"path": r.Path, "body": r.Body} {
 		if _, err := d.fill(text, data); err != nil {
-			return field, err
+			return field, fmt.Errorf("%w; a driver can send what a template cannot", err)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Headers)) {

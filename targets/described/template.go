@@ -120,8 +120,8 @@ const nextArgument = "\x00"
 // functions are available to templates in addition to Go's built-in ones.
 var functions = template.FuncMap{
 	"next": func() string { return nextArgument },
-	"json": func(text string) (string, error) {
-		quoted, err := json.Marshal(text)
+	"json": func(value any) (string, error) {
+		quoted, err := json.Marshal(value)
 		return string(quoted), err
 	},
 }
@@ -186,6 +186,9 @@ func wrongTemplate(err error, data any) error {
 	kind := reflect.TypeOf(data)
 	if found[2] == "Peer" {
 		kind = reflect.TypeFor[Peer]()
+	}
+	if _, ofPeer := reflect.TypeFor[Peer]().FieldByName(found[1]); ofPeer && kind == reflect.TypeFor[Member]() {
+		return fmt.Errorf("unknown field .%s; write .Self.%[1]s", found[1])
 	}
 	var names []string
 	for _, f := range reflect.VisibleFields(kind) {
