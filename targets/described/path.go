@@ -135,13 +135,12 @@ func testTruth(expression spec.LogicalOr) {
 	}
 }
 
-// truthOf returns the test that a query selects something, and that a single field is true as in JavaScript.
+// truthOf returns the test that a query selects something, and that a single field is not false. Values such as null
+// and 0 still count as present, because they can be the result of a success, and released files may rely on that.
 func truthOf(query *spec.PathQuery) spec.LogicalAnd {
 	test := spec.And(spec.Existence(query))
 	if field := query.Singular(); field != nil {
-		for _, untrue := range []any{false, nil, 0, ""} {
-			test = append(test, spec.Comparison(field, spec.NotEqualTo, spec.Literal(untrue)))
-		}
+		test = append(test, spec.Comparison(field, spec.NotEqualTo, spec.Literal(false)))
 	}
 	return test
 }

@@ -46,7 +46,7 @@ type Request struct {
 	// `search($.error, "regexp")`. Each is a JSONPath filter expression in which "$" is the body, or its text if it is
 	// not JSON. The outcome then needs both the condition and one of its statuses, which default to those of OK.
 	// Outcomes with conditions are tried first, in the order Failed, Absent, Mismatch, OK. A bare field, such as
-	// `$.error`, holds unless it is missing, false, null, 0 or the empty string.
+	// `$.success`, holds unless it is missing or false.
 	OKIf       string `yaml:"ok_if"`
 	AbsentIf   string `yaml:"absent_if"`
 	MismatchIf string `yaml:"mismatch_if"`

@@ -107,8 +107,8 @@ func TestOutcomesByBody(t *testing.T) {
 func TestABareFieldIsATestOfItsValue(t *testing.T) {
 	for body, want := range map[string]bool{
 		`{"a": true}`: true, `{"a": "not leader"}`: true, `{"a": 7}`: true, `{"a": {}}`: true, `{"a": []}`: true,
-		`{"a": false}`: false, `{"a": null}`: false, `{"a": 0}`: false, `{"a": 0.0}`: false, `{"a": ""}`: false,
-		`{}`: false, `no JSON`: false,
+		`{"a": null}`: true, `{"a": 0}`: true, `{"a": ""}`: true,
+		`{"a": false}`: false, `{}`: false, `no JSON`: false,
 	} {
 		for condition, negates := range map[string]bool{
 			`$.a`: false, `$["a"]`: false, `$.b || ($.a && !$.c)`: false, `!$.a`: true, `!($.b || $.a)`: true,
