@@ -41,7 +41,7 @@ func TestDescribedExamples(t *testing.T) {
 			stdout, _ := live(t, child.Invalid, slowElections.run(t, flags+" --target-flag reads=local "+staleReads, "isolate n2", "isolate n3")...)
 			// The partitions force a violation, but not its kind: a read that overtakes a copy can cause another first.
 			require.Regexp(t, localReadAnomaly, stdout)
-			require.Contains(t, stdout, "linearizable NO (found by "+c.checker+")\n")
+			require.Regexp(t, `(?m)^linearizable NO \(found by `+c.checker+`\)(; Porcupine also rejected .+)?$`, stdout)
 			require.Contains(t, stdout, "finding: "+c.checker+"/")
 		})
 	}
