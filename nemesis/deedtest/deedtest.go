@@ -91,7 +91,10 @@ func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) 
 	if err != nil || !reflect.DeepEqual(impact, again) {
 		return impact, fmt.Errorf("the impact is %v, but %v (%w) after a JSON round trip", impact, again, err)
 	}
-	impact.Past, impact.Transfer, impact.Held = false, false, false // none outlasts the action
+	// None of these outlasts the action.
+	impact.Past = false
+	impact.Transfer = false
+	impact.Held = false
 	switch nothing := reflect.DeepEqual(impact, history.Impact{}); {
 	case kind.Operation && !nothing:
 		return impact, fmt.Errorf("an operation must have no impact, got %+v", impact)
