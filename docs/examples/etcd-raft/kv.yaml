@@ -31,9 +31,8 @@ add: {method: POST, path: "/members/{{.Node}}.{{.Incarnation}}"}
 remove: {method: DELETE, path: "/members/{{.Node}}.{{.Incarnation}}"}
 status:
   path: /status
-  role: role
+  role: raftState
   term: term
-  leader: leader
   exact: true
 log_kept: 1500
 majority: true

@@ -20,7 +20,7 @@ type node struct {
 	disk     *disk
 	wire     *wire
 	requests chan request
-	status   atomic.Pointer[status]
+	status   atomic.Pointer[raft.Status]
 
 	state   store
 	voters  *raftpb.ConfState
@@ -50,12 +50,6 @@ type outcome struct {
 type read struct {
 	request
 	index uint64
-}
-
-type status struct {
-	Role   string `json:"role"`
-	Term   uint64 `json:"term"`
-	Leader string `json:"leader"`
 }
 
 // start restores a node and runs it in the background.
@@ -266,13 +260,5 @@ func (n *node) forget() {
 
 // publishStatus updates the response to /status.
 func (n *node) publishStatus() {
-	s := n.raft.BasicStatus()
-	out := &status{Role: "follower", Term: s.Term}
-	if s.Lead != raft.None {
-		out.Leader = fmt.Sprintf("n%d", numberOf(s.Lead))
-	}
-	if s.RaftState == raft.StateLeader {
-		out.Role = "leader"
-	}
-	n.status.Store(out)
+	n.status.Store(&raft.Status{BasicStatus: n.raft.BasicStatus()})
 }
