@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestUnderFaults needs sunder on the PATH. Its exit code is 0 only for a valid run.
+// TestUnderFaults needs sunder on the PATH. Its exit code is 0 only if the search found no violation.
 func TestUnderFaults(t *testing.T) {
-	sunder := exec.CommandContext(t.Context(), "sunder", "run", "--target", "kv.yaml")
+	sunder := exec.CommandContext(t.Context(), "sunder", "search", "--target", "kv.yaml", "--time-budget", "3m")
 	if summary, err := sunder.CombinedOutput(); err != nil {
 		t.Fatalf("sunder: %v\n%s", err, summary)
 	}
