@@ -107,6 +107,8 @@ type pointSettings struct {
 	Rare  bool   `json:"rare,omitempty"`
 	// Applying prefers the goroutine that applies a committed entry.
 	Applying bool `json:"applying,omitempty"`
+	// Syncs prefers the failpoints before syncs: those of the server's own module, if it has any.
+	Syncs bool `json:"syncs,omitempty"`
 	// During lists operations to request from the node until it reaches the failpoint.
 	During []capability.Name `json:"during,omitempty"`
 	// For is how long the other goroutines keep running before this one resumes or the process is killed.
@@ -173,6 +175,10 @@ func randomPoint(r *rand.Rand, v fault.View, variant, detail string) pointSettin
 		s.Applying = !s.Rare && r.IntN(3) > 0
 		if s.Rare && len(able) > 0 && r.IntN(3) > 0 {
 			s.During = []capability.Name{able[r.IntN(len(able))]}
+		}
+		// A user's service must itself sync its log before it sends, and no library checks that.
+		if v.Adapt && variant == crashVariant && r.IntN(4) > 0 {
+			s = pointSettings{Draw: s.Draw, Syncs: true}
 		}
 	}
 	// Most crashes are slightly delayed, so that other goroutines can store or send the intermediate state.

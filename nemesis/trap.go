@@ -166,6 +166,8 @@ func (t *trapper) await(ctx context.Context, n node.Node) (string, error) {
 		prefer(trap.After, renamed(points, caught)...)
 	} else if t.Point == "" && prefer(trap.After, renamed(points, t.Prefer.sample(r)...)...) {
 		trap.InsideFor = 0
+	} else if t.Syncs {
+		prefer(trap.After, beforeSyncs(points)...)
 	}
 	awaitHit, err := node.SetTrap(ctx, trap)
 	if err != nil {
@@ -256,6 +258,25 @@ func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration 
 		}
 	}
 	return after
+}
+
+// beforeSyncs returns the failpoints before the syncs of the server's own module. If it leaves syncs to a storage engine,
+// the result has those of the engine.
+func beforeSyncs(points []failpoint.Point) []string {
+	var own, all []string
+	for _, p := range points {
+		if !p.Syncs {
+			continue
+		}
+		all = append(all, p.Name)
+		if p.Own {
+			own = append(own, p.Name)
+		}
+	}
+	if len(own) > 0 {
+		return own
+	}
+	return all
 }
 
 // pinCaught records in the schedule where nodes were caught.

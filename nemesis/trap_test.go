@@ -90,6 +90,37 @@ func TestHalfOfRandomTrapsWaitForAnAppliedEntry(t *testing.T) {
 	require.InDelta(t, 450, inside["apply"], 50)
 }
 
+func TestMostCrashesOfAServiceWaitForASync(t *testing.T) {
+	for name, c := range map[string]struct {
+		view    fault.View
+		variant string
+		want    int
+	}{
+		"a service":         {fault.View{Adapt: true}, crashVariant, 750},
+		"a stall":           {fault.View{Adapt: true}, stallVariant, 0},
+		"a built-in server": {fault.View{}, crashVariant, 0},
+	} {
+		r := aRand()
+		syncs := 0
+		for range 1000 {
+			if s := randomPoint(r, c.view, c.variant, ""); s.Syncs {
+				require.False(t, s.Applying, name)
+				syncs++
+			}
+		}
+		require.InDelta(t, c.want, syncs, float64(c.want)/10, name)
+	}
+}
+
+func TestAServicesOwnSyncsComeBeforeThoseOfItsEngine(t *testing.T) {
+	lock := failpoint.Point{Name: "kv.get~mu.Lock", Own: true}
+	engine := failpoint.Point{Name: "bbolt.Tx.write~fdatasync", Syncs: true}
+	own := failpoint.Point{Name: "kv.save~f.Sync", Syncs: true, Own: true}
+	require.Equal(t, []string{own.Name}, beforeSyncs([]failpoint.Point{lock, engine, own}))
+	require.Equal(t, []string{engine.Name}, beforeSyncs([]failpoint.Point{lock, engine}))
+	require.Empty(t, beforeSyncs([]failpoint.Point{lock}))
+}
+
 // A panic on a node's goroutine reaches the caller. It neither ends the program nor counts as a missed node.
 func TestAPanicWhileCatching(t *testing.T) {
 	noCluster := newTrapper(nil, []string{"n1", "n2"}, pointSettings{}, failpoint.Trap{})

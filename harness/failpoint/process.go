@@ -34,6 +34,10 @@ type Point struct {
 	CanFail bool `json:"can_fail,omitempty"`
 	// Wakes says that a goroutine has just been woken here by a message or a timer, and has not acted on it yet.
 	Wakes bool `json:"wakes,omitempty"`
+	// Syncs says that the goroutine is about to sync a file.
+	Syncs bool `json:"syncs,omitempty"`
+	// Own says that the place is in the server's own module or in another local one, and not in a library.
+	Own bool `json:"own,omitempty"`
 	// Traced is the [Trap].Inside of the last trace that saw a goroutine pass it.
 	Traced string `json:"traced,omitempty"`
 }

@@ -25,9 +25,13 @@ type blockTable struct {
 // countsBlocksOf reports whether a module's blocks get counters: it is the server's own, one of the user's, or a
 // library for consensus or storage.
 func (b *build) countsBlocksOf(module string) bool {
-	own := module == b.Module || b.tree != nil && slices.Contains(b.tree.Local, module)
 	library := consensusLibrary.MatchString(module) || storageEngine.MatchString(module)
-	return own || library || slices.Contains(b.Points, module)
+	return b.owns(module) || library || slices.Contains(b.Points, module)
+}
+
+// owns reports whether a module is the server's own, or another one of the user's.
+func (b *build) owns(module string) bool {
+	return module == b.Module || b.tree != nil && slices.Contains(b.tree.Local, module)
 }
 
 // mark adds the counters of a file. The names of its functions begin with prefix. Generated code gets none: it is

@@ -155,7 +155,10 @@ func (b *build) addPoints() error {
 		before := len(points)
 		mayHold := !slices.ContainsFunc(files, func(f *sourceFile) bool { return runtimeLink.Match(f.text) })
 		for _, f := range files {
-			points = append(points, f.points...)
+			for _, point := range f.points {
+				point.Own = b.owns(p.Module)
+				points = append(points, point)
+			}
 			table.mark(f, p.prefix(), mayHold)
 			f.importHook()
 			if err := os.WriteFile(p.copied(b.dir, path.Base(f.name)), f.result(), 0o644); err != nil {
@@ -201,8 +204,8 @@ func pointTable(points []failpoint.Point) string {
 	var rows strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		p := byKey[key]
-		fmt.Fprintf(&rows, "\t\t%q: {Name: %q, Numbered: %q, Source: %q, CanFail: %t, Wakes: %t},\n",
-			key, p.Name, p.Numbered, p.Source, p.CanFail, p.Wakes)
+		fmt.Fprintf(&rows, "\t\t%q: {Name: %q, Numbered: %q, Source: %q, CanFail: %t, Wakes: %t, Syncs: %t, Own: %t},\n",
+			key, p.Name, p.Numbered, p.Source, p.CanFail, p.Wakes, p.Syncs, p.Own)
 	}
 	return rows.String()
 }

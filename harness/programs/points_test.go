@@ -76,7 +76,7 @@ func open() {
 `, text)
 	require.Equal(t, []failpoint.Point{
 		{Name: "wal.WAL.Save~w.mu.Lock", Numbered: "wal.WAL.Save.1", Source: "m/wal.go:4"},
-		{Name: "wal.WAL.Save~w.f.Sync", Numbered: "wal.WAL.Save.2", Source: "m/wal.go:7"},
+		{Name: "wal.WAL.Save~w.f.Sync", Numbered: "wal.WAL.Save.2", Source: "m/wal.go:7", Syncs: true},
 		{Name: "wal.WAL.Save~w.mu.RLock", Numbered: "wal.WAL.Save.3", Source: "m/wal.go:10"},
 		{Name: "wal.open~case.in", Numbered: "wal.open.select.1", Source: "m/wal.go:16", Wakes: true},
 		{Name: "wal.open~mu.Lock", Numbered: "wal.open.1", Source: "m/wal.go:16"},
@@ -174,8 +174,8 @@ func TestWhichPackagesGetFailpoints(t *testing.T) {
 
 func TestPlacesWithOneNameAreOneFailpoint(t *testing.T) {
 	table := pointTable([]failpoint.Point{{Name: "a", Source: "x.go:1", CanFail: true}, {Name: "a", Source: "y.go:2"}})
-	require.Equal(t,
-		"\t\t"+`"a": {Name: "a", Numbered: "", Source: "x.go:1 or y.go:2", CanFail: false, Wakes: false},`+"\n", table)
+	const row = `"a": {Name: "a", Numbered: "", Source: "x.go:1 or y.go:2", CanFail: false, Wakes: false, Syncs: false, Own: false},`
+	require.Equal(t, "\t\t"+row+"\n", table)
 
 	table = pointTable([]failpoint.Point{{Name: "p.f~a.Lock", Numbered: "p.f.1"}, {Name: "p.f~b.Lock", Numbered: "p.f.1"}})
 	require.Contains(t, table, `"p.f.1": {Name: "p.f~a.Lock~or~b.Lock", Numbered: "p.f.1"`)

@@ -191,13 +191,17 @@ func endsWithJump(list []ast.Stmt) bool {
 	return false
 }
 
-// waits are the methods and functions that wait for a lock or a disk.
-var waits = []string{"Lock", "RLock", "Sync", "Fsync", "Fdatasync", "fdatasync"}
+// The methods and functions that wait for a lock, and those that wait for a disk.
+var (
+	locks = []string{"Lock", "RLock"}
+	syncs = []string{"Sync", "Fsync", "Fdatasync", "fdatasync"}
+)
 
 // A place is where a function gets a failpoint.
 type place struct {
 	at    token.Pos
 	wakes bool
+	syncs bool
 	// words name its statement, and next has the statements after that.
 	words string
 	next  []ast.Stmt
@@ -223,6 +227,7 @@ func (w *rewriter) markWaits(f *sourceFile) {
 				Name:     name + "~" + p.words + f.twinSuffix(places, i),
 				Numbered: fmt.Sprintf("%s.%d", series, w.counts[series]),
 				Wakes:    p.wakes,
+				Syncs:    p.syncs,
 			}
 			f.insert(p.at, f.addPoint(p.at, point)+"; ")
 		}
@@ -238,7 +243,8 @@ func placesIn(body *ast.BlockStmt) (all []place) {
 		list := statements(n)
 		for i, s := range list {
 			if call := waitingCall(s); call != nil {
-				all = append(all, place{at: s.Pos(), words: words(call), next: list[i+1:]})
+				isSync := slices.Contains(syncs, calledName(call))
+				all = append(all, place{at: s.Pos(), syncs: isSync, words: words(call), next: list[i+1:]})
 			}
 		}
 		return true
@@ -342,18 +348,23 @@ func waitingCall(s ast.Stmt) (found *ast.CallExpr) {
 		case *ast.BlockStmt, *ast.FuncLit, *ast.CommClause, *ast.CaseClause, *ast.GoStmt:
 			return false
 		case *ast.CallExpr:
-			called := ""
-			switch f := n.Fun.(type) {
-			case *ast.SelectorExpr:
-				called = f.Sel.Name
-			case *ast.Ident:
-				called = f.Name
-			}
-			if found == nil && slices.Contains(waits, called) {
+			waits := slices.Contains(locks, calledName(n)) || slices.Contains(syncs, calledName(n))
+			if found == nil && waits {
 				found = n
 			}
 		}
 		return found == nil
 	})
 	return found
+}
+
+// calledName returns the name of the function or method that is called, or "" if it has none.
+func calledName(call *ast.CallExpr) string {
+	switch f := call.Fun.(type) {
+	case *ast.SelectorExpr:
+		return f.Sel.Name
+	case *ast.Ident:
+		return f.Name
+	}
+	return ""
 }

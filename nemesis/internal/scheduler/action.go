@@ -88,7 +88,11 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 	}
 	switch a {
 	case crashInside:
-		if c.supports(v, "failpoint-power") && r.IntN(2) == 0 {
+		killOneIn := 2
+		if v.Adapt { // most crashes of a service come before a sync, where a mere kill loses nothing
+			killOneIn = 4
+		}
+		if c.supports(v, "failpoint-power") && r.IntN(killOneIn) < killOneIn-1 {
 			return inject("failpoint-power", "")
 		}
 		if c.supports(v, "failpoint") {

@@ -11,8 +11,9 @@ import (
 )
 
 // requiredFailovers are the scenarios that a run plays whatever its seed: those of [fault.View].Failovers, and then the
-// partition of a follower, which shows stale reads that no fault on the leader does. They interrupt an episode, but
-// wait for the end of a scenario or of a forced snapshot unless time is getting short.
+// partition of a follower, which shows stale reads that no fault on the leader does. The replacement of a member may
+// come last. They interrupt an episode, but wait for the end of a scenario or of a forced snapshot unless time is
+// getting short.
 type requiredFailovers struct {
 	planned bool
 	pending []requiredFailover // the next one first
@@ -23,7 +24,7 @@ type requiredFailovers struct {
 
 type requiredFailover struct {
 	action action
-	role   string // leader or follower
+	role   string // leader, follower or replaced
 	due    time.Duration
 }
 
@@ -35,7 +36,7 @@ const (
 )
 
 // plan chooses the order and the times, once.
-func (q *requiredFailovers) plan(r *rand.Rand, v fault.View) {
+func (q *requiredFailovers) plan(r *rand.Rand, v fault.View, replaces bool) {
 	if q.planned {
 		return
 	}
@@ -48,6 +49,9 @@ func (q *requiredFailovers) plan(r *rand.Rand, v fault.View) {
 	}
 	if slices.Contains(v.Failovers, history.LeaderPartition) {
 		q.pending = append(q.pending, requiredFailover{isolate, follower, latest})
+	}
+	if replaces {
+		q.pending = append(q.pending, requiredFailover{replace, replaced, latest / 2})
 	}
 }
 
@@ -71,8 +75,11 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 	q.pending = q.pending[1:]
 	q.settled = false
 
-	if q.current.role == leader {
+	switch q.current.role {
+	case leader:
 		return q.failover
+	case replaced:
+		return q.replacement
 	}
 	return func(r *rand.Rand) []step {
 		steps := []step{
@@ -84,6 +91,11 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 		}
 		return append(steps, probe)
 	}
+}
+
+// replacement replaces any one member. The others commit a write without it.
+func (q *requiredFailovers) replacement(*rand.Rand) []step {
+	return []step{assignOne(replaced), begin(replace, replaced), awaitEffect, q.settle, awaitWrite}
 }
 
 // settle abandons the attempt if its fault had no effect.

@@ -19,10 +19,11 @@ type electingCluster struct {
 	leaderless  bool
 	unconfirmed int           // how many of the required faults have no effect
 	noElections time.Duration // until when the leader is never replaced
+	service     bool          // it is a user's service that can change its members
 }
 
 // run plays 28 seconds of faults. It returns when each required fault that led to a failover began, by family,
-// and when the partition of a follower did.
+// and when the partition of a follower and a replacement did.
 func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration {
 	w := &watch{swarm: newSwarm(builtIn())}
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -31,6 +32,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 	v.LogKept = 100
 	v.Lease = 2 * time.Second
 	v.Failovers = []history.FailureKind{history.LeaderPartition, history.LeaderCrash}
+	v.Adapt = c.service
 	if c.leaderless {
 		v.Can = capability.Missing(v.Can, []capability.Name{capability.Leader})
 	}
@@ -72,7 +74,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 		m := w.Next(r, v)
 		for _, f := range v.Standing {
 			if required[f.ID] != "" && slices.Contains(m.Heal, f.ID) && !f.Unconfirmed &&
-				(c.leaderless || f.Fault.Nodes[0] != lead) {
+				(c.leaderless || f.Fault.Nodes[0] != lead || f.Fault.Family == "replace") {
 				require.NotContains(t, completed, required[f.ID], "once is enough")
 				completed[required[f.ID]] = f.Since
 			}
@@ -86,10 +88,11 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 			if w.playing != nil && w.candidate == nil {
 				require.Empty(t, v.Standing)
 				required[id] = f.Fault.Family
-				if w.required.current.role == follower {
+				switch w.required.current.role {
+				case follower:
 					required[id] = follower
 					require.True(t, c.leaderless || f.Fault.Nodes[0] != lead)
-				} else {
+				case leader:
 					require.True(t, c.leaderless || f.Fault.Nodes[0] == lead && rushed == lead)
 				}
 				f.Unconfirmed = len(required) <= c.unconfirmed
@@ -120,5 +123,33 @@ func TestEverySeedHasBothFailoversAndAFollowerPartition(t *testing.T) {
 			}
 			require.Len(t, crashFirst, 2, "the seed decides the order")
 		})
+	}
+}
+
+func TestEverySeedReplacesAMemberOfAService(t *testing.T) {
+	for _, election := range []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, time.Second} {
+		for seed := range uint64(15) {
+			began := electingCluster{election: election, service: true}.run(t, seed)
+			require.Contains(t, began, "replace", "seed %d", seed)
+			require.Len(t, began, 4, "seed %d", seed)
+		}
+	}
+}
+
+func TestOnlyDefaultRunsOfAServiceMustReplaceAMember(t *testing.T) {
+	for name, change := range map[string]func(*watch, *fault.View){
+		"a search":          func(w *watch, _ *fault.View) { w.search = true },
+		"a built-in server": func(_ *watch, v *fault.View) { v.Adapt = false },
+		"two members":       func(_ *watch, v *fault.View) { v.Nodes = v.Nodes[:2] },
+		"no such requests": func(_ *watch, v *fault.View) {
+			v.Can = capability.Missing(v.Can, []capability.Name{capability.ReplaceMember})
+		},
+	} {
+		w := &watch{swarm: newSwarm(builtIn())}
+		v := ledByN1(3)
+		v.Adapt = true
+		require.True(t, w.mustReplace(v))
+		change(w, &v)
+		require.False(t, w.mustReplace(v), name)
 	}
 }

@@ -36,13 +36,17 @@ type candidate struct {
 	scarce bool
 }
 
-// candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time. With
-// failpoints, crashes get as much time as all other scenarios together, because each of a server's hundreds of
-// failpoints is a different crash.
+// candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time.
 func candidates(v fault.View, failpoints bool) []candidate {
 	restartsWeight, blackoutsWeight := 1.0, 1.0
-	if failpoints {
+	switch {
+	case !failpoints:
+	case slices.Contains(v.Can, capability.Defragment):
+		// A store on disk has hundreds of failpoints, and each is a different crash.
 		restartsWeight, blackoutsWeight = 3, 8
+	case v.Adapt && !tapped(v):
+		// Nothing checks that such a service syncs before it sends. Only a crash between the two shows that.
+		restartsWeight, blackoutsWeight = 50, 15
 	}
 	parts := []candidate{
 		{scenario: staleLeader, weight: 1},

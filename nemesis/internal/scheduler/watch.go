@@ -32,7 +32,7 @@ const minNodes = 3
 
 func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
-	w.required.plan(r, v)
+	w.required.plan(r, v, w.mustReplace(v))
 	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
 		w.endPlay(v) // the next play heals its faults
 	}
@@ -49,6 +49,12 @@ func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 		}
 		w.endPlay(v)
 	}
+}
+
+// mustReplace reports whether the run must replace a member. A user's service has its own code for that, which random
+// choice reaches in few runs. A search has scenarios for it.
+func (w *watch) mustReplace(v fault.View) bool {
+	return v.Adapt && !w.search && len(v.Nodes) >= minNodes && w.swarm.supports(v, "replace")
 }
 
 // beginPlay starts a required failover or another scenario, if one is due.
@@ -152,9 +158,7 @@ func shuffle(r *rand.Rand, v fault.View, all []candidate) {
 
 // commonCandidates returns the scenarios of a default run.
 func (w *watch) commonCandidates(v fault.View) []candidate {
-	// Only a store on disk, which is one that can be defragmented, has hundreds of failpoints.
-	failpoints := w.swarm.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment)
-	parts := append(candidates(v, failpoints), serverCandidates(w.swarm.Catalogue, v)...)
+	parts := append(candidates(v, w.swarm.supports(v, "failpoint")), serverCandidates(w.swarm.Catalogue, v)...)
 	parts = append(parts, restoredCandidates(w.swarm.Catalogue, v)...)
 	if !w.search {
 		parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
