@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // A replaced member leaves the cluster while the fault lasts, then joins again with an empty disk.
@@ -321,7 +322,7 @@ func TestADiskIsErasedOnlyAfterARemoval(t *testing.T) {
 		"no log":         {relay{removes: true}, true, true, true},
 		"without effect": {relay{logs: true}, true, false, true},
 		"an old removal": {relay{logs: true, replays: true}, true, false, true},
-		"refused":        {relay{logs: true, refuses: true}, true, false, false},
+		"refused":        {relay{logs: true, refuses: true}, true, false, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			target := &c.target
@@ -346,6 +347,115 @@ func TestADiskIsErasedOnlyAfterARemoval(t *testing.T) {
 			require.Equal(t, c.erased, len(target.Launched()) > 0, name)
 			require.Equal(t, c.done, len(nodes.Replaced()) == 0, name)
 			require.Equal(t, c.done, nodes.Serving(ctx) == nil, name)
+		})
+	}
+}
+
+// launchRelay launches three nodes of a target that is built on r.
+func launchRelay(t *testing.T, r *relay, system target.Target) *control.Cluster {
+	r.Fake = harnesstest.New(harnesstest.Mistakes{})
+	r.outputs = map[string]io.Writer{}
+	nodes := control.NewCluster(system, r, node.Names(3), func(string) { t.Error("a node exited") })
+	nodes.OnMembers = func([]string) {}
+	t.Cleanup(func() { nodes.Close() })
+	require.NoError(t, nodes.Plan(t.Context(), 1))
+	require.NoError(t, nodes.Launch(t.Context(), func(string) io.Writer { return io.Discard }))
+	return nodes
+}
+
+// replaceAndRevive replaces n2, calls meanwhile before the heal, and ends like a run.
+func replaceAndRevive(t *testing.T, nodes *control.Cluster, meanwhile func()) {
+	in := nodes.NewInjection()
+	require.NoError(t, in.Replace(t.Context(), "n2"))
+	meanwhile()
+	require.NoError(t, in.Heal(t.Context()))
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	require.NoError(t, nodes.Revive(ctx))
+}
+
+func TestAReplayedRemovalIsNoEvidence(t *testing.T) {
+	for _, replayed := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			system := &relay{logs: true, removes: true}
+			nodes := launchRelay(t, system, system)
+			replaceAndRevive(t, nodes, func() {})
+
+			system.removes = !replayed
+			if replayed {
+				_, _ = io.WriteString(system.outputs["n1"], "+\n")
+				time.AfterFunc(100*time.Millisecond, func() { _, _ = io.WriteString(system.outputs["n1"], "-\n") })
+				time.AfterFunc(300*time.Millisecond, func() { _, _ = io.WriteString(system.outputs["n1"], "+\n") })
+			}
+			replaceAndRevive(t, nodes, func() { require.Equal(t, replayed, len(nodes.Members()) == 3) })
+			require.Equal(t, replayed, len(system.Launched()) == 1, "the disk is kept")
+			require.Empty(t, nodes.Replaced())
+		})
+	}
+}
+
+// promising is a relay whose members all vote.
+type promising struct{ *relay }
+
+func (promising) MajorityServes() bool { return true }
+
+// A cluster rightly refuses to remove its only voter. It has more if it promises so, or once a member has been added.
+func TestARefusedRemoval(t *testing.T) {
+	for name, c := range map[string]struct{ promised, second, kept bool }{
+		"perhaps the only voter": {kept: true},
+		"all vote":               {promised: true},
+		"after a replacement":    {second: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &relay{logs: true, removes: true}
+			var system target.Target = r
+			if c.promised {
+				system = promising{r}
+			}
+			nodes := launchRelay(t, r, system)
+			if c.second {
+				replaceAndRevive(t, nodes, func() {})
+			}
+			r.refuses = true
+			replaceAndRevive(t, nodes, func() {})
+			require.Equal(t, c.kept, nodes.Ready(t.Context()) == nil, name)
+			require.Equal(t, c.second, len(r.Launched()) > 0, name)
+		})
+	}
+}
+
+// oneVoter is a relay that commits an addition only once the new member has run for some time.
+type oneVoter struct {
+	*relay
+	catchUp time.Duration
+	started time.Time
+}
+
+func (o *oneVoter) Spec(p node.Placement) node.Spec {
+	if p.Joins {
+		o.started = time.Now()
+	}
+	return o.relay.Spec(p)
+}
+
+func (o *oneVoter) AddMember(ctx context.Context, asked node.Node, m node.Member) error {
+	if o.started.IsZero() {
+		return errors.Join(o.relay.AddMember(ctx, asked, m), errors.New("it is not committed"))
+	}
+	if time.Since(o.started) < o.catchUp {
+		return errors.New("there is no quorum")
+	}
+	return nil
+}
+
+func TestAnAdditionThatNeedsTheNewMember(t *testing.T) {
+	for _, catchUp := range []time.Duration{time.Second, 20 * time.Second} { // the second outlasts the heal
+		synctest.Test(t, func(t *testing.T) {
+			system := &oneVoter{relay: &relay{logs: true, removes: true}, catchUp: catchUp}
+			nodes := launchRelay(t, system.relay, system)
+			replaceAndRevive(t, nodes, func() {})
+			require.NoError(t, nodes.Ready(t.Context()))
+			require.Len(t, system.Launched(), 1, "it may have voted, so it does not start over")
 		})
 	}
 }

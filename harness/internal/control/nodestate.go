@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/node"
 )
@@ -15,6 +16,7 @@ const (
 	phaseMember  memberPhase = iota
 	phaseLeaving             // its removal was requested, with an unknown result
 	phaseRemoved             // it has no process, and its data is obsolete
+	phaseAdding              // it was started with an empty disk, and its addition has an unknown result
 	phaseJoining             // it was added and started, but is not a voter yet
 )
 
@@ -43,9 +45,10 @@ type nodeState struct {
 	alias          string
 	removedAliases []string
 	// members is the count of [target.RequestRelay] for the process, and logsMembers says that some process had one.
-	// loggedRemoval says that its last change was a decrease, after the latest replacement of any node began.
-	members                    int
-	logsMembers, loggedRemoval bool
+	// loggedRemoval is the time of its last change, if that was a decrease after the latest replacement began.
+	members       int
+	logsMembers   bool
+	loggedRemoval time.Time
 }
 
 // nodeProcess is one process of a node. Its exit may be noticed only after the node's next process has started.
@@ -62,8 +65,10 @@ func (n *nodeState) noteRejection(reason string) {
 }
 
 func (n *nodeState) noteMembers(count int) {
-	if count != n.members { // a process that replays its log shows each old removal, and then the addition after it
-		n.loggedRemoval = count < n.members
+	if count < n.members {
+		n.loggedRemoval = time.Now()
+	} else if count > n.members {
+		n.loggedRemoval = time.Time{}
 	}
 	n.members = count
 	n.logsMembers = true

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/internal/lists"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -116,20 +115,30 @@ func (r *reconfigurer) remove(ctx context.Context, target target.MembershipChang
 	return r.nodes.members.update(func(members []string) []string { return lists.Without(members, s.name) })
 }
 
+// resumeRemoval asks for the removal again. The node runs meanwhile if the others may need its vote.
+func (r *reconfigurer) resumeRemoval(ctx context.Context, target target.MembershipChanger, s *supervisor) error {
+	if r.mayNeedVote() && !s.running() {
+		if err := s.restart(ctx, StartNode); err != nil {
+			return err
+		}
+	}
+	return r.remove(ctx, target, s)
+}
+
 // rejoin takes a replaced node through the remaining steps to being a member. The caller holds the supervisor's lock.
 func (r *reconfigurer) rejoin(ctx context.Context, s *supervisor) error {
 	target := r.nodes.Target.(target.MembershipChanger)
 	if s.state.get().phase == phaseLeaving {
-		if r.relays() && !features.MajorityServes(r.nodes.Target) && !s.running() { // the others may need its vote
-			if err := s.restart(ctx, StartNode); err != nil {
-				return err
-			}
-		}
-		if err := r.remove(ctx, target, s); err != nil {
+		if err := r.resumeRemoval(ctx, target, s); err != nil {
 			return fmt.Errorf("%s cannot be removed: %w", s.name, err)
 		}
 	}
 	if s.state.get().phase == phaseRemoved {
+		if err := wipe(ctx, s); err != nil {
+			return err
+		}
+	}
+	if s.state.get().phase != phaseJoining {
 		if err := r.add(ctx, target, s); err != nil {
 			return err
 		}
@@ -146,13 +155,21 @@ func (r *reconfigurer) rejoin(ctx context.Context, s *supervisor) error {
 	return s.reapply(ctx)
 }
 
-// add adds a removed node to the cluster and starts it with an empty disk.
+// add adds a wiped node to the cluster and starts it. A single voter cannot commit that without the new one, so the
+// node may have to start before the answer. It may then vote, and is not wiped again.
 func (r *reconfigurer) add(ctx context.Context, target target.MembershipChanger, s *supervisor) error {
-	if err := wipe(ctx, s); err != nil {
-		return err
-	}
 	self := r.member(s.name)
-	err := r.askOthers(ctx, s.name, func(ctx context.Context, n node.Node) error { return target.AddMember(ctx, n, self) })
+	add := orItself(s, func(ctx context.Context, n node.Node) error { return target.AddMember(ctx, n, self) })
+	began := time.Now()
+	err := r.askOthers(ctx, s.name, func(ctx context.Context, n node.Node) error {
+		if r.mayNeedVote() && time.Since(began) > removeTimeout {
+			s.state.update(func(n *nodeState) { n.phase = phaseAdding })
+			if err := r.ensureJoining(ctx, s); err != nil {
+				return err
+			}
+		}
+		return add(ctx, n)
+	})
 	if err != nil {
 		return fmt.Errorf("%s cannot be added: %w", s.name, err)
 	}

@@ -48,7 +48,7 @@ func (in *Injection) replace(ctx context.Context, name string, running bool) err
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
 	err := c.reconfig.remove(ctx, target, c.byName[name])
-	if c.reconfig.relays() && (err != nil || !c.reconfig.removalLogged()) {
+	if c.reconfig.relays() && (err != nil || !c.reconfig.logsMembers()) {
 		in.OnlyAcknowledged()
 	}
 	if errors.Is(err, errRemovalUnseen) {
@@ -93,7 +93,7 @@ func (in *Injection) endForReplacement(ctx context.Context, name string, end nod
 	}
 	if len(c.Replaced()) == 0 { // otherwise the same node is still being replaced
 		for _, s := range c.byName {
-			s.state.update(func(n *nodeState) { n.loggedRemoval = false })
+			s.state.update(func(n *nodeState) { n.loggedRemoval = time.Time{} })
 		}
 	}
 	if err := in.Hold(ctx, node.State{Name: "replaced", Ends: true, Enter: end, Leave: StartNode}, name); err != nil {
