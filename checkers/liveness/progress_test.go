@@ -50,6 +50,8 @@ type faultSpec struct {
 	unhealed  bool
 	lesser    string
 	step      int
+	// replaces makes it an acknowledged replacement of n1, during which calls succeed only once the heal has begun.
+	replaces bool
 }
 
 // passingRun returns a run that passes the progress checker.
@@ -118,6 +120,16 @@ func (r runSpec) history(t *testing.T) *history.History {
 			second(r.perSecond/2, r.perSecond/2)
 		}
 		invoke := fmt.Sprintf(`{"id":%d,"fault":%s,"randomized":%t,"step":%d}`, id, f.what, f.random, f.step)
+		if f.replaces {
+			nemesis(history.Invoke, f.f, fmt.Sprintf(`{"id":%d,"fault":{},"takes":{"down":["n1"],"erased":["n1"]}}`, id), "")
+			nemesis(history.OK, f.f, fmt.Sprintf(`{"id":%d,"evidence":{"it":"acts"},"acknowledged":true}`, id), "")
+			now += time.Second
+			nemesis(history.Invoke, history.FHeal, fmt.Sprintf(`{"id":%d}`, id), "")
+			now++
+			second(r.duringReads, r.duringReads)
+			nemesis(history.OK, history.FHeal, fmt.Sprintf(`{"id":%d}`, id), "")
+			continue
+		}
 		nemesis(history.Invoke, f.f, invoke, "")
 		now++
 		if f.confirmed {
@@ -444,4 +456,14 @@ func TestMaintenanceIsCountedApart(t *testing.T) {
 	transfer := history.Fault{F: "move-leader", Confirmed: true}
 	require.Equal(t, "4 faults, of which 1 did nothing and did not count (3 took effect, including 2 orderly operations)",
 		describeFaults([]history.Fault{transfer, transfer, {F: "move-leader"}, {F: "kill", Confirmed: true}}))
+}
+
+func TestAReplacementOfTheOnlyVoter(t *testing.T) {
+	for duringHeal, want := range map[int]checking.Verdict{50: checking.Valid, 0: checking.Unknown} {
+		r := passingRun()
+		r.faults = []faultSpec{{f: "replace", replaces: true}}
+		r.duringReads = duringHeal
+		result := checktest.Check(t, "progress", r.history(t))
+		require.Equal(t, want, result.Verdict, result.Why)
+	}
 }

@@ -121,6 +121,9 @@ func loadBoundsOf(notes *history.Notes, span interval) loadBounds {
 		if f.Confirmed {
 			e.inForce = interval{min(e.inForce.from, f.InForce), max(e.inForce.to, f.Healing)}
 		}
+		if f.Acknowledged && len(f.Took.Erased) > 0 { // a member that the others need is replaced only during the heal
+			e.inForce.to = max(e.inForce.to, f.Healed)
+		}
 	}
 	return e
 }
