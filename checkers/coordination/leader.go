@@ -51,12 +51,23 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 	if !notes.Test.Has(history.ImpliedClaims) {
 		return checkClaims(b, notes)
 	}
-	why := "the members run several Raft groups, each with its own terms"
-	if !severalGroups(notes) && len(checkutil.RaftGroups(notes)) <= 1 {
-		if r := checkClaims(b, notes); r.Verdict != checking.Unknown {
+	why := "the members may run several Raft groups, each with its own terms"
+	if !severalGroups(notes) {
+		oneGroupStated := slices.ContainsFunc(notes.Statuses, func(s statusNote) bool { return !s.What.Vague })
+		switch r := checkClaims(b, notes); {
+		case r.Verdict == checking.Unknown:
+			why = "the members' logs lack elections in the form of their Raft library"
+		case r.Verdict == checking.Valid || oneGroupStated:
 			return r
 		}
-		why = "the members' logs lack elections in the form of their Raft library"
+		groupOf := checkutil.RaftGroupOf(notes)
+		for _, node := range notes.Test.Nodes {
+			elsewhere := func(c history.Said[history.Claim]) bool { return groupOf(c.Node) != groupOf(node) }
+			group := history.Notes{Claims: slices.DeleteFunc(slices.Clone(notes.Claims), elsewhere)}
+			if r := checkClaims(b, &group); r.Verdict == checking.Invalid {
+				return r
+			}
+		}
 	}
 
 	withoutLogs := *notes

@@ -37,8 +37,9 @@ func TestImpliedClaims(t *testing.T) {
 		"a silent logger":  {0, 0, nil, "unchecked"},
 	} {
 		h := &history.History{}
-		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "",
-			history.Test{Nodes: []string{"n1", "n2"}, Traits: map[history.Trait]bool{history.ImpliedClaims: true}})
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{
+			Nodes: []string{"n1", "n2"}, Traits: map[history.Trait]bool{history.ImpliedClaims: true}, MajorityServes: true,
+		})
 		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLaunch)
 		for range c.starts {
 			checktest.AddNote(t, h, 1, history.Observer, history.FTold, "n1", history.Told{What: history.ToldStarted})
@@ -136,5 +137,58 @@ func TestImpliedClaimsOfGroupsThatNeverTalk(t *testing.T) {
 				history.Message{Type: history.MessageHeartbeat, To: to, Term: 2})
 		}
 		require.Equal(t, want, checktest.Check(t, "leader", h).Status())
+	}
+}
+
+// Without a tap, n1 and n3 both win term 9. Earlier terms may show that they are in one group.
+func TestImpliedClaimsWithoutMessages(t *testing.T) {
+	type election struct {
+		candidates, winners []string
+		followers           []string // their statuses name the first winner
+	}
+	n1, n3, both := []string{"n1"}, []string{"n3"}, []string{"n1", "n3"}
+	all := []string{"n2", "n3", "n4"}
+	for name, c := range map[string]struct {
+		elections       []election
+		majority, exact bool
+		want            string
+	}{
+		"no evidence":    {want: "unchecked"},
+		"a majority":     {majority: true, want: "invalid"},
+		"exact statuses": {elections: []election{{both, n1, all}}, exact: true, want: "invalid"},
+		"one group":      {elections: []election{{n1, n1, all}}, want: "invalid"},
+		"two groups":     {elections: []election{{n1, n1, []string{"n2"}}, {n3, n3, []string{"n4"}}}, want: "unchecked"},
+		"in one of two groups": {
+			elections: []election{{n1, []string{"n1", "n4"}, nil}, {n1, n1, n3}}, want: "invalid",
+		},
+		"a leader that was filled in": {elections: []election{{both, n1, all}}, want: "unchecked"},
+		"a candidacy without a line":  {elections: []election{{n1, both, all}}, want: "unchecked"},
+	} {
+		h := &history.History{}
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{
+			Nodes: []string{"n1", "n2", "n3", "n4"}, Traits: map[history.Trait]bool{history.ImpliedClaims: true},
+			MajorityServes: c.majority,
+		})
+		observe := func(f string, nodes []string, value any) {
+			for _, node := range nodes {
+				checktest.AddNote(t, h, 1, history.Observer, f, node, value)
+			}
+		}
+		for i, e := range c.elections {
+			term := uint64(i + 2)
+			observe(history.FTold, e.candidates, history.Told{What: history.ToldCandidate, Term: term})
+			observe(history.FClaim, e.winners, history.Claim{Term: term, Source: "log"})
+			observe(history.FStatus, e.followers,
+				history.Status{Role: "follower", Term: term, Leader: e.winners[0], Vague: !c.exact})
+		}
+		observe(history.FClaim, both, history.Claim{Term: 9, Source: "log"})
+
+		r := checktest.Check(t, "leader", h)
+		require.Equal(t, c.want, r.Status(), name)
+		if r.Unchecked {
+			require.Contains(t, r.Why, "field claim", name)
+		} else {
+			require.EqualValues(t, 9, r.Findings[0].Term, name)
+		}
 	}
 }

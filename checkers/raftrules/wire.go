@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -75,7 +76,12 @@ func (wire) check(b *budget.Budget, h *history.History) checking.Result {
 			"no connection to the peer port carried messages of %s: check the target's Raft protocol, or use "+
 				"--no-tap", prose.Quote(tap.Protocol))
 	}
-	if groups := checkutil.RaftGroups(notes); len(groups) > 1 {
+	groupOf := checkutil.RaftGroupOf(notes)
+	groups := map[string][]wireNote{}
+	for _, m := range notes.Messages {
+		groups[groupOf(m.Node)] = append(groups[groupOf(m.Node)], m)
+	}
+	if len(groups) > 1 {
 		return checkGroups(b, notes, groups)
 	}
 	r := applyRules(b, notes, notes.Messages)
@@ -105,10 +111,10 @@ func applyRules(b *budget.Budget, notes *history.Notes, messages []wireNote) *ra
 
 // checkGroups checks each Raft group on its own. That finds violations, but is no pass: the tap chooses the messages to
 // record as if there were one group.
-func checkGroups(b *budget.Budget, notes *history.Notes, groups [][]wireNote) checking.Result {
+func checkGroups(b *budget.Budget, notes *history.Notes, groups map[string][]wireNote) checking.Result {
 	var found []checking.Violation
-	for _, messages := range groups {
-		for _, v := range applyRules(b, notes, messages).found {
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		for _, v := range applyRules(b, notes, groups[name]).found {
 			found = checkutil.Group(found, v)
 		}
 	}

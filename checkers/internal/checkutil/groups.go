@@ -2,11 +2,12 @@ package checkutil
 
 import "github.com/sunder-dev/sunder/harness/history"
 
-// RaftGroups divides the recorded messages among the Raft groups of a run. Unless the target states that it has one
-// group, two nodes are in the same group only if a chain of messages connects them, at any time and in any direction.
-func RaftGroups(notes *history.Notes) (groups [][]history.Said[history.Message]) {
-	if len(notes.Taps) == 0 || notes.Taps[0].What.AllVote || notes.Test == nil || notes.Test.MajorityServes {
-		return append(groups, notes.Messages)
+// RaftGroupOf returns a function that names a node's Raft group. Unless the target states that it has one group, two
+// nodes are in the same group only if a chain of messages and elections connects them, at any time.
+func RaftGroupOf(notes *history.Notes) func(node string) string {
+	allVote := len(notes.Taps) > 0 && notes.Taps[0].What.AllVote
+	if allVote || notes.Test == nil || notes.Test.MajorityServes {
+		return func(string) string { return "" }
 	}
 
 	parent := map[string]string{}
@@ -16,20 +17,31 @@ func RaftGroups(notes *history.Notes) (groups [][]history.Said[history.Message])
 		}
 		return node
 	}
-	for _, m := range notes.Messages {
-		if from, to := root(m.Node), root(m.What.To); from != to {
-			parent[to] = from
+	connect := func(a, b string) {
+		if root(a) != root(b) {
+			parent[root(b)] = root(a)
 		}
+	}
+	for _, m := range notes.Messages {
+		connect(m.Node, m.What.To)
 	}
 
-	position := map[string]int{}
-	for _, m := range notes.Messages {
-		group := root(m.Node)
-		if _, seen := position[group]; !seen {
-			position[group] = len(groups)
-			groups = append(groups, nil)
+	// The leader in a status may have been filled in from another group, unless no other node can have begun the term.
+	candidates := map[uint64][]string{}
+	for _, t := range notes.Told {
+		if t.What.What == history.ToldCandidate {
+			candidates[t.What.Term] = append(candidates[t.What.Term], t.Node)
 		}
-		groups[position[group]] = append(groups[position[group]], m)
 	}
-	return groups
+	for _, claim := range notes.Claims {
+		if logged := candidates[claim.What.Term]; len(logged) == 1 && logged[0] != claim.Node {
+			delete(candidates, claim.What.Term) // hashicorp/raft logs no candidacy after a transfer
+		}
+	}
+	for _, s := range notes.Statuses {
+		if logged := candidates[s.What.Term]; len(logged) == 1 && logged[0] == s.What.Leader {
+			connect(s.What.Leader, s.Node)
+		}
+	}
+	return root
 }
