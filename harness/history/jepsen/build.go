@@ -246,7 +246,7 @@ func independent(ops []operation) bool {
 			}
 		case triple(o) != nil:
 			pairs++
-		case !pair, o.f == "cas" && !nested:
+		case !pair && o.f != "delete", o.f == "cas" && !nested: // a delete of a bare key is refused later
 			return false
 		case nested:
 			pairs++

@@ -346,3 +346,11 @@ func TestTransactions(t *testing.T) {
 	require.Contains(t, out.String(), ":type :ok, :process 0, :f :txn, :value [[:append 3 7] [:r 4 [1 2]]]}")
 	require.Contains(t, out.String(), ":type :fail, :process 1, :f :txn, :value [[:r 3 nil]]")
 }
+
+// Such a history would otherwise be read as one register whose values are pairs.
+func TestADeleteWithABareKeyIsRefused(t *testing.T) {
+	_, err := ReadEDN(strings.NewReader(`
+{:process 0 :type :invoke :f :read :value [1 nil]} {:process 0 :type :ok :f :read :value [1 nil]}
+{:process 0 :type :invoke :f :delete :value 2} {:process 0 :type :ok :f :delete :value 2}`), "h.edn")
+	require.ErrorContains(t, err, "the value 2 is not a pair [key value]")
+}
