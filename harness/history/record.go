@@ -288,6 +288,8 @@ type Told struct {
 	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
 	// For is the node that a vote is for; empty if the log line does not say.
 	For string `json:"for,omitempty"`
+	// CandidateID is the Raft ID of the candidate in a candidacy or a vote, if the log line has it.
+	CandidateID string `json:"candidate_id,omitempty"`
 	// LastIndex and LastTerm identify the last entry of the node's log when it voted or became a candidate. They are 0
 	// if the log line does not say.
 	LastIndex uint64 `json:"last_index,omitempty"`

@@ -101,17 +101,17 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 }
 
 // logEvents matches the log messages about elections and snapshots (raft/raft.go, rafthttp/snapshot_sender.go). A
-// pattern's groups, if any, capture the term and the index of a snapshot.
+// pattern's groups, if any, capture the term, the ID of a candidate and the index of a snapshot.
 var logEvents = []struct {
 	what string
 	text *regexp.Regexp
 }{
 	{history.ToldPreCandidate, regexp.MustCompile(`^[0-9a-f]+ became pre-candidate at term \d+$`)},
-	{history.ToldCandidate, regexp.MustCompile(`^[0-9a-f]+ became candidate at term (?P<term>\d+)$`)},
+	{history.ToldCandidate, regexp.MustCompile(`^(?P<id>[0-9a-f]{1,16}) became candidate at term (?P<term>\d+)$`)},
 	{history.ToldFollower, regexp.MustCompile(`^[0-9a-f]+ became follower at term (?P<term>\d+)$`)},
 	{
 		history.ToldVote,
-		regexp.MustCompile(`^[0-9a-f]+ \[.*\] cast MsgVote for [0-9a-f]+ \[.*\] at term (?P<term>\d+)$`),
+		regexp.MustCompile(`^[0-9a-f]+ \[.*\] cast MsgVote for (?P<id>[0-9a-f]{1,16}) \[.*\] at term (?P<term>\d+)$`),
 	},
 	{history.ToldSendsSnapshot, regexp.MustCompile(`^sending database snapshot$`)},
 	{
@@ -151,7 +151,8 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 			}
 			return n
 		}
-		return history.Told{What: one.what, Term: number("term"), SnapshotIndex: number("index")}, true
+		id := one.text.ReplaceAllString(said.Msg, "$id") // each pattern matches the whole message
+		return history.Told{What: one.what, Term: number("term"), CandidateID: id, SnapshotIndex: number("index")}, true
 	}
 	return told, false
 }

@@ -17,7 +17,8 @@ type Logs struct {
 	added, removed, members *regexp.Regexp
 }
 
-// A loggedStep is the message for a value of [history.Told].What. Its group, if it has one, is the term.
+// A loggedStep is the message for a value of [history.Told].What. Its last group, if it has one, is the term. A
+// group before that is the ID of the candidate.
 type loggedStep struct {
 	what    string
 	message *regexp.Regexp
@@ -45,9 +46,9 @@ var EtcdRaftLogs = &Logs{
 	Claim: regexp.MustCompile(`[0-9a-f] became leader at term (\d+)`),
 	steps: []loggedStep{
 		{history.ToldStarted, regexp.MustCompile(`newRaft [0-9a-f]+ \[peers: `)},
-		{history.ToldCandidate, regexp.MustCompile(` became candidate at term (\d+)`)},
+		{history.ToldCandidate, regexp.MustCompile(`([0-9a-f]{1,16}) became candidate at term (\d+)`)},
 		{history.ToldFollower, regexp.MustCompile(` became follower at term (\d+)`)},
-		{history.ToldVote, regexp.MustCompile(`\] cast MsgVote for [0-9a-f]+ \[.*\] at term (\d+)`)},
+		{history.ToldVote, regexp.MustCompile(`\] cast MsgVote for ([0-9a-f]{1,16}) \[.*\] at term (\d+)`)},
 		{history.ToldInstalledSnapshot, regexp.MustCompile(`\] restored snapshot \[index: `)},
 	},
 	members: regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)(?: learners=\(([\d ]*)\))?`),
@@ -75,7 +76,10 @@ func (l *Logs) Tell(line []byte) (told history.Told, ok bool) {
 			continue
 		}
 		if len(groups) > 1 {
-			told.Term, _ = strconv.ParseUint(string(groups[1]), 10, 64) // it fails only on overflow
+			told.Term, _ = strconv.ParseUint(string(groups[len(groups)-1]), 10, 64) // it fails only on overflow
+		}
+		if len(groups) > 2 {
+			told.CandidateID = string(groups[1])
 		}
 		told.What = step.what
 		return told, true

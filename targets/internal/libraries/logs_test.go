@@ -41,12 +41,13 @@ func TestSteps(t *testing.T) {
 		},
 		EtcdRaftLogs: {
 			"INFO: newRaft 1 [peers: [1,2,3], term: 0, commit: 1]": {What: history.ToldStarted},
-			"INFO: 1 became candidate at term 2":                   {What: history.ToldCandidate, Term: 2},
+			"INFO: 1 became candidate at term 2":                   {What: history.ToldCandidate, Term: 2, CandidateID: "1"},
+			`{"msg":"12c became candidate at term 3"}`:             {What: history.ToldCandidate, Term: 3, CandidateID: "12c"},
 			"INFO: 1 became pre-candidate at term 1":               {},
 			"INFO: 2 became follower at term 2":                    {What: history.ToldFollower, Term: 2},
 
 			"2 [logterm: 1, index: 1, vote: 0] cast MsgVote for 1 [logterm: 1, index: 1] at term 2": {
-				What: history.ToldVote, Term: 2,
+				What: history.ToldVote, Term: 2, CandidateID: "1",
 			},
 			"3 [commit: 900, lastindex: 900, lastterm: 2] restored snapshot [index: 900, term: 2]": {
 				What: history.ToldInstalledSnapshot,
