@@ -17,6 +17,8 @@ type Hang struct {
 	// Lines are the node's most frequent log lines after Since, when the cluster last acknowledged a write.
 	Since time.Duration  `json:"since_ns"`
 	Lines []RepeatedLine `json:"lines,omitempty"`
+	// Warnings are its most frequent warnings and errors after the last heal, even if others acknowledged writes.
+	Warnings []RepeatedLine `json:"warnings,omitempty"`
 	// Stacks are the distinct stacks of its dump, the unanswered and blocked ones first. Text is the start of a dump in
 	// an unknown format, and Err says why the dump is missing or incomplete.
 	Stacks []Stack `json:"stacks,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"unicode"
 
@@ -15,6 +16,15 @@ const (
 	maxPatterns  = 1000
 	mostRepeated = 5
 )
+
+// level matches the words for the level of a log line. Its group has those of warnings and errors.
+var level = regexp.MustCompile(`(?i)\b(?:trace|debug|dbg|info|inf|(warn(?:ing)?|wrn|err(?:or?)?|failed|^[WE]\d{4}))\b`)
+
+// Warns reports whether a log line is a warning or an error. Its first word for a level decides that.
+func Warns(line []byte) bool {
+	groups := level.FindSubmatch(line[:min(len(line), MaxQuoted)])
+	return groups != nil && groups[1] != nil
+}
 
 // Repeats counts log lines that differ only in words with digits, such as times, indices and IDs. The zero value has
 // counted none.

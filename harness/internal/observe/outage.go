@@ -25,6 +25,7 @@ type outage struct {
 	healed, wrote time.Duration               // the start of the heal phase, and the last acknowledged write
 	writeFailed   bool                        // since then
 	repeats       map[string]*nodelog.Repeats // since then, by node
+	warnings      map[string]*nodelog.Repeats // since the last heal of a fault, by node
 }
 
 // callKind stands for the calls of one operation at one node.
@@ -33,7 +34,7 @@ type callKind struct{ node, f string }
 func newOutage() *outage {
 	return &outage{
 		invoked: map[int]time.Duration{}, writing: map[int]bool{}, unresponsive: map[string]bool{},
-		timedOut: map[callKind]bool{}, repeats: map[string]*nodelog.Repeats{},
+		timedOut: map[callKind]bool{}, repeats: map[string]*nodelog.Repeats{}, warnings: map[string]*nodelog.Repeats{},
 	}
 }
 
@@ -44,6 +45,8 @@ func (o *outage) see(e history.Event) {
 	switch {
 	case e.Kind == history.Note:
 		o.seeNote(e)
+	case e.Process == history.Nemesis && e.F == history.FHeal:
+		clear(o.warnings)
 	case e.Process < 0 || slices.Contains(o.test.Lasting, e.F):
 	case e.Kind == history.Invoke:
 		notes := history.Notes{Test: &o.test}
@@ -128,10 +131,12 @@ func (o *outage) hungFunctions(functions map[string][]string, members []string) 
 func (o *outage) logged(node string, line []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.repeats[node] == nil {
-		o.repeats[node] = &nodelog.Repeats{}
-	}
+	o.repeats[node] = cmp.Or(o.repeats[node], &nodelog.Repeats{})
 	o.repeats[node].Add(line)
+	if nodelog.Warns(line) {
+		o.warnings[node] = cmp.Or(o.warnings[node], &nodelog.Repeats{})
+		o.warnings[node].Add(line)
+	}
 }
 
 // hangs returns the notes of all nodes, without their dumps, or nil if the members have recovered.
@@ -146,7 +151,8 @@ func (o *outage) hangs(members []string) map[string]history.Hang {
 	all := map[string]history.Hang{}
 	for _, name := range o.test.Nodes {
 		lines := cmp.Or(o.repeats[name], &nodelog.Repeats{}).Most()
-		all[name] = history.Hang{Unresponsive: unresponsive(name), Since: o.wrote, Lines: lines}
+		warnings := cmp.Or(o.warnings[name], &nodelog.Repeats{}).Most()
+		all[name] = history.Hang{Unresponsive: unresponsive(name), Since: o.wrote, Lines: lines, Warnings: warnings}
 	}
 	return all
 }

@@ -53,3 +53,27 @@ func TestWhichRunsEndInAHang(t *testing.T) {
 		})
 	}
 }
+
+func TestWarningsAreCountedFromTheLastHeal(t *testing.T) {
+	wrote := []history.Event{{Kind: history.Invoke, F: "write", Node: "n1"}, {Kind: history.OK, F: "write", Node: "n1"}}
+	healed := []history.Event{{Process: history.Nemesis, Kind: history.OK, F: history.FHeal}}
+	for name, c := range map[string]struct {
+		level   string
+		between []history.Event
+		want    []history.RepeatedLine
+	}{
+		"others take writes": {"WARN", wrote, []history.RepeatedLine{{Count: 2, Line: "12:01 WARN: no entry 7"}}},
+		"a heal":             {"WARN", healed, []history.RepeatedLine{{Count: 1, Line: "12:02 WARN: no entry 8"}}},
+		"no warning":         {"INFO", wrote, nil},
+	} {
+		o := newOutage()
+		o.test.Nodes = node.Names(2)
+		o.stuck = []string{"n2"}
+		o.logged("n2", []byte("12:01 "+c.level+": no entry 7"))
+		for _, e := range c.between {
+			o.see(e)
+		}
+		o.logged("n2", []byte("12:02 "+c.level+": no entry 8"))
+		require.Equal(t, c.want, o.hangs(node.Names(2))["n2"].Warnings, name)
+	}
+}
