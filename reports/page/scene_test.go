@@ -75,7 +75,10 @@ func TestADeposedLeaderAndItsFaultsAreDrawn(t *testing.T) {
 	_, d := sceneOf(t, filepath.Join("..", "story", "testdata", "recorded", "read-unconfirmed.jsonl.zst"))
 	count := make(map[string]int)
 	for _, r := range d.Rects {
-		count[r.Class]++
+		// The scene begins with the last restart of n4, so it also has an earlier deposed leader.
+		if r.Class != classDeposed || strings.HasPrefix(r.Title, "n4 ") {
+			count[r.Class]++
+		}
 	}
 	for _, class := range []string{classDeposed, classCut, classPaused} {
 		require.Equal(t, 1, count[class], "%s: in the lane of n4 only", class)

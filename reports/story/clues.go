@@ -23,14 +23,12 @@ func clueTo(notes *history.Notes, f checking.Finding, p period) (clue, bool) {
 	switch f.Anomaly.Name {
 	case checking.ForgottenTerm, checking.UnsavedVote, checking.NoRecovery: // these have their own origin
 		return clue{}, false
-	case checking.DoubleLeader:
-		if c, ok := fallenTerm(notes, p); ok { // a node that forgot its term has forgotten its vote too
-			return c, true
-		}
-		return doubleVote(notes, f, p)
 	}
 	fall, fell := fallenTerm(notes, p)
 	c, ok := winnerBehind(notes, p)
+	if f.Anomaly.Name == checking.DoubleLeader {
+		c, ok = doubleVote(notes, f, p)
+	}
 	if !ok {
 		return fall, fell
 	}
@@ -41,33 +39,67 @@ func clueTo(notes *history.Notes, f checking.Finding, p period) (clue, bool) {
 	return c, true
 }
 
-// doubleVote finds a node that voted for both winners of a term. A candidate votes for itself.
+// votesIn returns the votes of a term in the tapped messages or, if there are none, in the logs: a node may crash
+// between logging a vote and sending it. Each has its candidate, if that is known. A candidate votes for itself.
+func votesIn(notes *history.Notes, term uint64) (votes []history.Said[string]) {
+	for _, m := range notes.Messages {
+		candidate := m.What.To
+		if m.What.Type == history.MessageRequestVote {
+			candidate = m.Node
+		}
+		if m.What.Term == term && (m.What.Type == history.MessageVote || m.What.Type == history.MessageRequestVote) {
+			votes = append(votes, history.Said[string]{Index: m.Index, At: m.What.Sent, Node: m.Node, What: candidate})
+		}
+	}
+	if votes != nil {
+		return votes
+	}
+
+	byID := make(map[string]string) // a candidacy may be read from its log after a vote for it
+	for _, t := range notes.Told {
+		if t.What.What == history.ToldCandidate && t.What.Term == term && t.What.CandidateID != "" {
+			byID[t.What.CandidateID] = t.Node
+		}
+	}
+	for _, t := range notes.Told {
+		candidate := cmp.Or(t.What.For, byID[t.What.CandidateID])
+		if t.What.What == history.ToldCandidate {
+			candidate = t.Node
+		}
+		if t.What.Term == term && candidate != "" {
+			votes = append(votes, history.Said[string]{Index: t.Index, At: t.At, Node: t.Node, What: candidate})
+		}
+	}
+	return votes
+}
+
+// doubleVote finds a node that voted for both winners of a term, and its restarts between the votes.
 func doubleVote(notes *history.Notes, f checking.Finding, p period) (clue, bool) {
 	type vote struct {
 		candidate string
 		Fact
 	}
 	votes := make(map[string]vote) // the first of each node
-	for _, t := range notes.Told {
-		candidate := t.What.For
-		if t.What.What == history.ToldCandidate {
-			candidate = t.Node
-		} else if t.What.What != history.ToldVote {
-			continue
-		}
-		if t.What.Term != f.Term || !slices.Contains(f.Nodes, candidate) {
+	for _, v := range votesIn(notes, f.Term) {
+		if !slices.Contains(f.Nodes, v.What) {
 			continue
 		}
 		// A vote may be read from its log a moment after the claim that it led to.
-		fact := noted(t.Index, t.Node, t.At, fmt.Sprintf("voted for %s in term %d", quoted(candidate), f.Term))
-		first, voted := votes[t.Node]
+		fact := noted(v.Index, v.Node, v.At, fmt.Sprintf("voted for %s in term %d", quoted(v.What), f.Term))
+		first, voted := votes[v.Node]
 		if !voted {
-			votes[t.Node] = vote{candidate, fact}
-		} else if first.candidate != candidate {
-			return clue{
-				period:   period{from: min(first.At, p.from), to: min(t.At, p.to), nodes: append([]string{t.Node}, p.nodes...)},
-				sentence: fmt.Sprintf("%s voted for both.", quoted(t.Node)), facts: []Fact{first.Fact, fact},
-			}, true
+			votes[v.Node] = vote{v.What, fact}
+		} else if first.candidate != v.What {
+			restarts := restartsOf(notes, v.Node, first.At, v.At)
+			c := clue{
+				period:   period{from: min(first.At, p.from), to: min(v.At, p.to), nodes: append([]string{v.Node}, p.nodes...)},
+				sentence: fmt.Sprintf("%s voted for both.", quoted(v.Node)), facts: append(restarts, first.Fact, fact),
+			}
+			if restarts != nil {
+				c.sentence += " It restarted between the votes."
+				c.explained = true
+			}
+			return c, true
 		}
 	}
 	return clue{}, false

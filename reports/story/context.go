@@ -45,8 +45,9 @@ func periodOf(v violation, all []violation) period {
 
 // Limits on the context of a story. The blamed node's own election does not count.
 const (
-	mostFaults    = 2
-	mostElections = 2
+	mostFaults       = 2
+	mostElections    = 2
+	mostReplacements = 3
 )
 
 // addContext adds the faults and elections of a period, as far as the story has room for them.
@@ -77,10 +78,47 @@ func (s *Story) addSnapshot(notes *history.Notes, p period) {
 	}
 }
 
-// add adds a fact, unless the story has it or is full. The most important facts are therefore added first.
+// addRestarts adds the last restart of the blamed node, however long ago it was, because its state came from that. For
+// an outage, it also adds the last replacements, because each of them changes who must answer.
+func (s *Story) addRestarts(notes *history.Notes, f checking.Finding, p period) {
+	if len(p.nodes) > 0 && s.Class != DoubleLeader { // there, the voter's restart matters
+		all := restartsOf(notes, p.nodes[0], 0, p.to)
+		s.require(all[max(0, len(all)-1):]...)
+	}
+	for _, e := range f.Proof { // an outage lasts until its last unanswered call
+		p.to = max(p.to, e.At)
+	}
+	replacements := slices.DeleteFunc(slices.Clone(notes.Faults), func(f history.Fault) bool {
+		return s.Class != NoRecovery || !replaces(f) || f.Since() > p.to
+	})
+	for _, f := range replacements[max(0, len(replacements)-mostReplacements):] {
+		s.require(faultFact(f))
+	}
+}
+
+// restartsOf returns the confirmed faults that ended a node's process by one time, and were healed after another.
+func restartsOf(notes *history.Notes, node string, from, to time.Duration) (facts []Fact) {
+	for _, f := range notes.Faults {
+		if f.Confirmed && slices.Contains(f.Took.Killed, node) && f.Healing >= from && f.Since() <= to {
+			facts = append(facts, faultFact(f))
+		}
+	}
+	return facts
+}
+
+// add adds a fact, unless the story is full. The most important facts are therefore added first.
 func (s *Story) add(f Fact) {
-	if len(s.Facts) < most && !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {
-		s.Facts = append(s.Facts, f)
+	if len(s.Facts) < most {
+		s.require(f)
+	}
+}
+
+// require adds the facts that the story lacks, even if it is full.
+func (s *Story) require(facts ...Fact) {
+	for _, f := range facts {
+		if !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {
+			s.Facts = append(s.Facts, f)
+		}
 	}
 }
 

@@ -17,7 +17,11 @@ func FaultSentence(f history.Fault) string {
 		if f.Healed == history.Never {
 			return fmt.Sprintf("%s at %s.", ended, prose.Seconds(f.Since()))
 		}
-		return fmt.Sprintf("%s at %s and started again by %s.", ended, prose.Seconds(f.Since()), prose.Seconds(f.Healed))
+		how := "again"
+		if replaces(f) && !f.Acknowledged { // without an observed removal, the member may keep its disk
+			how = "as a new member"
+		}
+		return fmt.Sprintf("%s at %s and started %s by %s.", ended, prose.Seconds(f.Since()), how, prose.Seconds(f.Healed))
 	}
 	if len(f.Took.Upgraded) > 0 {
 		return fmt.Sprintf("%s restarted with the version of the upgrade at %s.",
@@ -39,6 +43,8 @@ func ending(f history.Fault) string {
 		return ""
 	case len(took.Stopped) > 0:
 		return nodes(killed) + " stopped gracefully"
+	case replaces(f):
+		return nodes(killed) + " killed for a replacement"
 	case len(took.Erased) > 0:
 		return fmt.Sprintf("%s killed and lost synced data (%s)", nodes(killed), quoted(f.F))
 	case len(took.Unsynced) > 0 && diskFailed(f):
@@ -49,6 +55,14 @@ func ending(f history.Fault) string {
 		return nodes(killed) + " killed after an error" + failpoint(f)
 	}
 	return nodes(killed) + " killed" + failpoint(f)
+}
+
+// replaces reports whether a fault was seen to kill a member in order to replace it.
+func replaces(f history.Fault) bool {
+	var seen struct {
+		Replaced []string `json:"replaced"`
+	}
+	return json.Unmarshal(f.Evidence, &seen) == nil && len(seen.Replaced) > 0
 }
 
 // diskFailed reports whether a disk error was observed on every node whose process the fault ended.

@@ -2,6 +2,7 @@ package story
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/foreign"
@@ -11,9 +12,18 @@ import (
 )
 
 // addHang adds to the headline where unanswered calls waited, and where nodes were blocked or, if none was, what they
-// logged most often.
-func (s *Story) addHang(notes *history.Notes) {
+// logged most often. It also adds the warning that each stuck node repeats. If none is named, any may be stuck.
+func (s *Story) addHang(notes *history.Notes, stuck []string) {
 	const mostPlaces, mostText, leastRepeats = 2, 200, 3
+	for _, h := range notes.Hangs {
+		suspect := len(stuck) == 0 || slices.Contains(stuck, h.Node)
+		if w := h.What.Warnings; suspect && len(w) > 0 && w[0].Count >= leastRepeats {
+			text := fmt.Sprintf("Between the last heal and %s, %s logged %d lines like %q.",
+				prose.Seconds(h.At), quoted(h.Node), w[0].Count, foreign.Printable(foreign.LogMessage(w[0].Line), mostText))
+			s.Facts = append(s.Facts, Fact{At: h.At, Index: h.Index, Text: text, Label: "repeated a warning"})
+		}
+	}
+
 	var places []string
 	for i, g := range hang.Groups(notes.Hangs) {
 		place := foreign.Printable(g.Place()+" at "+prose.List(g.Nodes), mostText)

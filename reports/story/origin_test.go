@@ -29,7 +29,7 @@ func TestTheFaultDuringALostWrite(t *testing.T) {
 		}
 		s := storyOfLoss(r)
 		require.Less(t, s.Facts[0].At, 200*time.Millisecond, name)
-		require.Equal(t, c.alone, len(s.Facts) == 3, s.Chain())
+		require.Equal(t, c.alone, len(s.Facts) == 4, "two calls, the cut and the last restart of n2: %s", s.Chain())
 	}
 }
 

@@ -28,6 +28,12 @@ func requireFromProof(t *testing.T, h *history.History, results []checking.Resul
 			}
 		}
 	}
+	seen := s.At // a restart of the blamed node may follow the protocol error with which the period ends
+	for _, f := range s.Facts {
+		if f.Culprit {
+			seen = max(seen, f.At)
+		}
+	}
 	culprits := 0
 	for _, f := range s.Facts {
 		if f.Culprit {
@@ -37,7 +43,7 @@ func requireFromProof(t *testing.T, h *history.History, results []checking.Resul
 		case e.Process >= 0:
 			require.Contains(t, proof, h.Invocation(f.Index), "%s: not in the proof", f.Text)
 		case e.Process == history.Nemesis:
-			require.LessOrEqual(t, f.At, s.At, "%s: after the violation", f.Text)
+			require.LessOrEqual(t, f.At, seen, "%s: after the violation", f.Text)
 		}
 	}
 	require.Equal(t, 1, culprits, s.Lines())
@@ -93,8 +99,8 @@ func TestContext(t *testing.T) {
 			"n2 was paused", "No fault",
 		},
 		"a voter that is ahead": {
-			stale(r()).told(100, "n2", candidate(3)).told(110, "n3", vote("n2", 4)).claim(120, "n2", 2).breaks("kill", 200, 300, down),
-			"n2 won term 2 with a log that was behind that of its voter n3", "killed",
+			stale(r()).told(100, "n2", candidate(3)).told(110, "n3", vote("n2", 4)).claim(120, "n2", 2).breaks("pause", 200, 300, down),
+			"n2 won term 2 with a log that was behind that of its voter n3", "paused",
 		},
 		"a voter that is not ahead": {
 			stale(r()).told(100, "n2", candidate(4)).told(110, "n3", vote("n2", 4)).claim(120, "n2", 2), "n2 won term 2", "Before that",
@@ -117,8 +123,8 @@ func TestContext(t *testing.T) {
 		},
 		"faults long after a lost write": {
 			stale(r()).claim(5, "n1", 1).claim(100, "n2", 2).read("n2", 520, 530, "1").read("n3", 520, 530, "1").write("n2", 540, 550, "3").read("n2", 560, 570, "3").
-				breaks("pause", 50, 60, down).breaks("pause", 70, 80, down).breaks("kill", 300, 400, down),
-			"paused from 0.050 s", "killed",
+				breaks("pause", 50, 60, down).breaks("pause", 70, 80, down).breaks("pause", 300, 400, down),
+			"paused from 0.050 s", "paused from 0.300 s",
 		},
 		"a write that one read misses after an election": {
 			stale(r()).claim(5, "n1", 1).claim(100, "n2", 2).write("n2", 540, 550, "3"), "Stale read or lost write: ", "gone",

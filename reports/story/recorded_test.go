@@ -23,7 +23,7 @@ func TestRecordedViolations(t *testing.T) {
 		// cause is what the story must say about the known cause.
 		cause string
 	}{
-		{"two-votes", "leader", checking.DoubleLeader, DoubleLeader, "n3 won term 25; !n2 also won term 25", "n1 voted for both"},
+		{"two-votes", "leader", checking.DoubleLeader, DoubleLeader, "n3 won term 25; !n2 also won term 25", "n1 voted for both. It restarted between the votes."},
 		{"redis-lease", "leader:single", checking.LeadersAtOnce, LeadersAtOnce, "n1 claimed to lead; !n2 also claimed to lead; n1 still claimed to lead", "n1 was cut off from n2 n3"},
 		{"quorum-minus-one", "state", checking.DivergedState, DivergedState, "n3 had hash b4053ae7eb1bf87d for index 438; !n5 had hash 2b2d25b38f620b2d for index 438", "n1 won term 11 with a log that lacked entries"},
 		{"ack-before-fsync-set", "monotonic", checking.ForgottenTerm, ForgottenTerm, "n3 was in term 1; !n3 was in term 0", "n1, n2 and n3 were killed"},

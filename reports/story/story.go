@@ -128,9 +128,10 @@ func Of(h *history.History, results []checking.Result) *Story {
 	}
 	p := periodOf(worst, all)
 	s.From, s.At = p.from, p.to
+	s.addRestarts(notes, worst.Finding, p)
 	if c, ok := clueTo(notes, worst.Finding, p); ok {
 		s.Headline += " " + c.sentence
-		s.Facts = append(s.Facts, c.facts...)
+		s.require(c.facts...)
 		s.From, s.At, p = min(s.From, c.from), c.to, c.period
 	} else {
 		p = s.addOrigin(h, worst.Finding, p)
@@ -142,7 +143,7 @@ func Of(h *history.History, results []checking.Result) *Story {
 	s.addLasting(notes, p.nodes)
 	s.addHazards(notes)
 	if worst.Anomaly.Name == checking.NoRecovery {
-		s.addHang(notes)
+		s.addHang(notes, worst.Nodes)
 	}
 	slices.SortStableFunc(s.Facts, func(a, b Fact) int { return cmp.Compare(a.At, b.At) })
 	return s
