@@ -336,6 +336,11 @@ func printSearchRun(say func(format string, args ...any), r search.Run) {
 	for _, v := range r.New {
 		say("new: %s: %s", v.Signature, v.Why)
 	}
+	if len(r.New) > 0 && r.Summary != nil && r.Summary.Story != nil {
+		for line := range strings.SplitSeq(r.Summary.Story.Headline+r.Summary.Story.Lines(), "\n") {
+			say("    %s", line)
+		}
+	}
 	if verdict == "" {
 		say("%s", r.End.Why)
 	}

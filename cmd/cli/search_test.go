@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,9 +13,11 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 func TestTheRaceDetectorOfATargetFile(t *testing.T) {
@@ -127,4 +130,25 @@ func TestIdlePausesTheClients(t *testing.T) {
 	require.NoError(t, json.Unmarshal(idle.Evidence, &seen))
 	require.LessOrEqual(t, during, seen.InFlight)
 	require.Positive(t, after)
+}
+
+func TestASearchPrintsTheStoryOfANewFinding(t *testing.T) {
+	told := &reports.Summary{Story: &story.Story{Headline: "Stale read.", Facts: []story.Fact{{Text: "n2 lost power."}}}}
+	found := []record.Violation{{Signature: "linear/stale-read", Why: "it is stale"}}
+	for name, c := range map[string]struct {
+		summary *reports.Summary
+		new     []record.Violation
+		want    bool
+	}{
+		"new":        {told, found, true},
+		"seen again": {told, nil, false},
+		"no story":   {&reports.Summary{}, found, false},
+		"no results": {nil, found, false},
+	} {
+		run := search.Run{Ended: child.Ended{Summary: c.summary}, New: c.new}
+		run.End.Status = reports.Failed
+		var said strings.Builder
+		printSearchRun(func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }, run)
+		require.Equal(t, c.want, strings.HasSuffix(said.String(), "\n    Stale read.\n        n2 lost power.\n"), name)
+	}
 }
