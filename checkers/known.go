@@ -41,7 +41,7 @@ func KnownBugs(h *history.History, results []checking.Result) (sentences []strin
 		found := slices.ContainsFunc(shown, func(f checking.Finding) bool { return b.Causes(f.Signature) })
 		switch {
 		case b.Avoided != "":
-			add("avoided %s", b, assumption(&b))
+			add("avoided %s", b, prose.IfSet(", a bug of the library %s", b.Library)+assumption(&b))
 		case b.Ref != "" && !found && slices.ContainsFunc(right, b.Causes):
 			add("%s seems to be fixed: the server answered such requests rightly", b,
 				prose.IfSet("; --known-bugs fail:%s reports its return", b.ID))

@@ -35,6 +35,8 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	narrow.Narrow = true
 	accepted.Ref = ""
 	avoided.Tolerated, avoided.Avoided = false, "request"
+	ofLibrary := avoided
+	ofLibrary.Library = "example.com/raft"
 	for _, tt := range []struct {
 		name               string
 		known              history.KnownBug
@@ -52,6 +54,8 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 			"this has the same symptom as db#1 (it panics), but may have another cause"},
 		{"a narrow one", narrow, checking.Options{}, []string{oldLine}, []string{old}, nil, "this matches db#1"},
 		{"avoided", avoided, checking.Options{}, []string{oldLine}, []string{old}, nil, "avoided db#1"},
+		{"avoided in a library", ofLibrary, checking.Options{}, []string{oldLine}, []string{old}, nil,
+			"avoided db#1 (it panics), a bug of the library example.com/raft"},
 		{"accepted in the run", accepted, checking.Options{FailOnKnownBugs: true}, []string{oldLine}, nil, []string{old},
 			"tolerated an accepted finding (it panics)"},
 		{"accepted later", fixed, checking.Options{Accepted: []history.KnownBug{accepted}}, []string{oldLine}, nil, []string{old},

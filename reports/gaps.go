@@ -69,12 +69,13 @@ func (r Run) unseenBy(result checking.Result) (gaps []string) {
 		gaps = append(gaps, result.Name()+" saw only a part of the run")
 	}
 
-	var hidden []string
+	hidden := map[string][]string{} // the anomalies, by excuse
 	taps := r.History.Notes().Taps
 	for _, need := range result.Needs {
 		applied := func(excuse string) bool { return result.Tally != nil && result.Tally.Excused[excuse] > 0 }
-		if slices.ContainsFunc(need.HiddenBy, applied) {
-			hidden = append(hidden, need.Signature)
+		if i := slices.IndexFunc(need.HiddenBy, applied); i >= 0 {
+			_, anomaly, _ := strings.Cut(strings.ReplaceAll(need.Signature, "-", " "), "/")
+			hidden[need.HiddenBy[i]] = append(hidden[need.HiddenBy[i]], anomaly)
 		}
 		if need.Instrument != checking.SyncTap || len(taps) == 0 {
 			continue
@@ -85,8 +86,9 @@ func (r Run) unseenBy(result checking.Result) (gaps []string) {
 			gaps = append(gaps, "syncs of Raft's log, because the run has no simulated disks")
 		}
 	}
-	if hidden != nil {
-		gaps = append(gaps, "an excuse may have hidden "+strings.Join(hidden, ", "))
+	for _, excuse := range slices.Sorted(maps.Keys(hidden)) {
+		gaps = append(gaps, fmt.Sprintf("the checker %s ignored any %s while %q applied (see docs/reference/excuses.md)",
+			result.Name(), strings.Join(hidden[excuse], " or "), excuse))
 	}
 	return gaps
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -42,4 +44,19 @@ func TestRequestsThatWereNeverObserved(t *testing.T) {
 		{F: "snapshot", Confirmed: true, FaultEvent: acknowledged},
 		{F: "pause"},
 	}))
+}
+
+func TestAnExcuseThatMayHideAnAnomalyIsNamed(t *testing.T) {
+	const manual = " applied (see docs/reference/excuses.md)"
+	for excuse, want := range map[string][]string{
+		"joining-voters": {`the checker wire ignored any missing quorum while "joining-voters"` + manual},
+		"no-sync":        {`the checker wire ignored any forgotten entry or forgotten term or double vote while "no-sync"` + manual},
+		"tap-loss":       nil,
+	} {
+		result := checking.Result{
+			Checker: "wire", Verdict: checking.Valid, Needs: checkers.Default()["wire"].Facts.Needs,
+			Tally: &checking.Tally{Checked: 9, Excused: map[string]int{excuse: 1}},
+		}
+		require.Equal(t, want, Run{History: &history.History{}}.unseenBy(result), excuse)
+	}
 }

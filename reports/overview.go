@@ -32,15 +32,15 @@ func (r Run) Overview() []Line {
 	if n, families := countFaults(notes.Faults, true); n > 0 {
 		lines = append(lines, Line{"maintenance", fmt.Sprintf("%s: %s", prose.Count(n, "orderly operation"), families)})
 	}
-	if omitted := notes.Omissions(); len(omitted) > 0 {
-		lines = append(lines, Line{"not tested", strings.Join(omitted, " ")})
-	}
 	lines = append(lines, Line{"cluster", cluster(t)})
 	if len(notes.EarlyExits) > 0 {
 		lines = append(lines, Line{"launch", earlyExits(notes)})
 	}
 	if brief := r.Brief(); brief != nil {
 		lines = append(lines, brief[1:]...)
+	}
+	if omitted := notes.Omissions(); len(omitted) > 0 {
+		lines = append(lines, Line{"not tested", strings.Join(omitted, " ")})
 	}
 	return lines
 }

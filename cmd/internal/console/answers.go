@@ -156,13 +156,13 @@ func (s Summary) knownBugs() (rows []Row) {
 	t, _ := s.History.Test()
 	var avoided []string
 	for _, b := range t.KnownBugs {
-		name := b.Name() + assumption(b)
+		name := b.Name() + remarks(b)
 		if b.Avoided != "" && !slices.Contains(avoided, name) {
 			avoided = append(avoided, name)
 		}
 	}
 	if avoided != nil {
-		rows = append(rows, Row{label, "avoided " + strings.Join(avoided, ", ")})
+		rows = append(rows, Row{label, "avoided the triggers of " + strings.Join(avoided, ", ")})
 	}
 
 	ofAvoided := checkers.KnownBugs(s.History, nil)
@@ -174,12 +174,15 @@ func (s Summary) knownBugs() (rows []Row) {
 	return rows
 }
 
-// assumption returns a suffix for a bug that has not been seen in the run's release.
-func assumption(b history.KnownBug) string {
-	if b.AssumedIn == "" {
-		return ""
+// remarks names a bug's library, unless the bug's name does, and says if it has not been seen in the run's release.
+func remarks(b history.KnownBug) (suffix string) {
+	if _, library, _ := strings.Cut(b.Library, "/"); !strings.HasPrefix(b.Name(), library) {
+		suffix = " in the library " + library
 	}
-	return " (last seen in " + b.LastSeen + ")"
+	if b.AssumedIn != "" {
+		suffix += " (last seen in " + b.LastSeen + ")"
+	}
+	return suffix
 }
 
 // tolerated names the tolerated bugs that the user has accepted, or the others, each with its number of findings. An
@@ -192,7 +195,7 @@ func (s Summary) tolerated(accepted bool) (names []string) {
 			if isAccepted := bug.Ref == ""; isAccepted != accepted {
 				continue
 			}
-			name := cmp.Or(bug.Name(), f.Signature) + assumption(*bug)
+			name := cmp.Or(bug.Name(), f.Signature) + remarks(*bug)
 			if f.Unproved {
 				name += " without proof"
 			}

@@ -45,7 +45,7 @@ func (p Printer) Summary(s Summary) {
 		rows = append(rows, Row{line.Label, line.Text})
 	}
 	if overview != nil {
-		rows = slices.Concat(rows, s.promise(), s.untested())
+		rows = slices.Concat(rows, s.untested(), s.promise()) // the overview ends with its own omissions
 	}
 	if listsAll {
 		rows = slices.Concat(rows, s.adapted(), s.failover(), s.coverage())
