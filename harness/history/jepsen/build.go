@@ -155,15 +155,32 @@ func has(ops []operation, f string) bool {
 	return slices.ContainsFunc(ops, func(o operation) bool { return o.f == f })
 }
 
-// deletes reports whether a history has deletes, which [WriteEDN] records as writes of nil. A client that records a
-// write's value only in the invocation, or only in the completion, does not write nil.
+// deletes reports whether a history has deletes. [WriteEDN] records them as writes of nil, and a compare-and-set may
+// store nil too. A client that records a write's value only in the invocation, or only in the completion, does not
+// write nil.
 func deletes(ops []operation, keyed bool) bool {
-	writesNil := func(kind history.Kind) bool {
+	writes := func(kind history.Kind, ofNil bool) bool {
 		return slices.ContainsFunc(ops, func(o operation) bool {
-			return o.f == "write" && o.kind == kind && (isNil(o.value) || keyed && unspecified(o.value))
+			valueIsNil := isNil(o.value) || keyed && unspecified(o.value)
+			return o.f == "write" && o.kind == kind && valueIsNil == ofNil
 		})
 	}
-	return has(ops, "delete") || writesNil(history.Invoke) && writesNil(history.OK)
+	writesNil := writes(history.Invoke, true) && (writes(history.OK, true) || writes(history.Invoke, false))
+	swapsNil := slices.ContainsFunc(ops, func(o operation) bool { return swapsForNil(o, keyed) })
+	return has(ops, "delete") || writesNil || swapsNil
+}
+
+// swapsForNil reports whether an operation is a compare-and-set that replaces a value with nil.
+func swapsForNil(o operation, keyed bool) bool {
+	value := o.value
+	if keyed {
+		_, value, _ = history.Pair(value)
+	}
+	old, next, ok := history.Pair(value)
+	if three := triple(&o); three != nil {
+		old, next, ok = three[1], three[2], true
+	}
+	return o.f == "cas" && ok && !isNil(old) && isNil(next)
 }
 
 // isBank reports whether a value is a [history.Bank].

@@ -175,6 +175,12 @@ func TestWithDeletesNilIsAValue(t *testing.T) {
 		"delete of another key": {call("delete", "[2 nil]", "[2 nil]") + keyedRead, true},
 		"exported delete":       {call("write", "nil", "nil") + read, true},
 		"exported with a key":   {call("write", "[2 nil]", "[2 nil]") + keyedRead, true},
+		"swap for nil":          {call("cas", "[7 nil]", "[7 nil]") + read, true},
+		"keyed swap for nil":    {call("cas", "[2 [7 nil]]", "[2 [7 nil]]") + keyedRead, true},
+		"swap of nil":           {call("cas", "[nil 7]", "[nil 7]") + read, false},
+		"unanswered delete": {
+			call("write", "7", "7") + read + "{:process 0 :type :invoke :f :write :value nil}", true,
+		},
 		"only invoked with it":  {call("write", "7", "nil") + read, false},
 		"only completed with 7": {call("write", "nil", "7") + read, false},
 		"a pair as the value":   {call("write", "[2 nil]", "[2 nil]") + read, false},
