@@ -32,7 +32,10 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 	v.LogKept = 100
 	v.Lease = 2 * time.Second
 	v.Failovers = []history.FailureKind{history.LeaderPartition, history.LeaderCrash}
-	v.Adapt = c.service
+	if c.service {
+		v.Adapt = true
+		v.LogKept = 0 // otherwise the follower would go on to lead
+	}
 	if c.leaderless {
 		v.Can = capability.Missing(v.Can, []capability.Name{capability.Leader})
 	}
