@@ -27,7 +27,7 @@ func FormerSignatures(results []checking.Result) (formerly map[string][]string) 
 	return formerly
 }
 
-// Outdated returns a warning for each of some signatures that has matched a crash only as a former signature. The
+// Outdated returns a warning for each of some signatures that has matched a finding only as a former signature. The
 // warning gives the narrower ones.
 func Outdated(signatures []string, formerly map[string][]string) (warnings []string) {
 	for _, old := range signatures {
@@ -35,8 +35,8 @@ func Outdated(signatures []string, formerly map[string][]string) (warnings []str
 			return !slices.Contains(formerly[signature], old)
 		})
 		if len(narrower) > 0 {
-			warnings = append(warnings, fmt.Sprintf("%.200q is from an earlier release, and matches such a crash in any "+
-				"place; replace it with %s", old, strings.Join(narrower, " and ")))
+			warnings = append(warnings, fmt.Sprintf("%.200q is from an earlier release, and matches other violations "+
+				"too; replace it with %s", old, strings.Join(narrower, " and ")))
 		}
 	}
 	return warnings

@@ -71,7 +71,7 @@ type Summary struct {
 	Had *Conditions `json:"had,omitempty"`
 	// Blind says, for each signature that the run could not observe, why not. A signature stands for its variants too.
 	Blind map[string]string `json:"blind,omitempty"`
-	// Formerly has, by signature, the broader ones that earlier releases gave that crash.
+	// Formerly has, by signature, the broader ones that earlier releases gave that violation.
 	Formerly map[string][]string `json:"formerly,omitempty"`
 	// Unproved has those of the tolerated signatures for which no finding is certain.
 	Unproved []string `json:"unproved,omitempty"`

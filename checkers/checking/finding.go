@@ -20,7 +20,7 @@ type Finding struct {
 	Signature string `json:"signature,omitempty"`
 	// Variant is the last part of the signature.
 	Variant string `json:"variant,omitempty"`
-	// Formerly has the broader signatures that earlier releases gave a crash. Files that list one still match it.
+	// Formerly has the broader signatures that earlier releases gave it. Files that list one still match it.
 	Formerly []string `json:"formerly,omitempty"`
 	// Precondition is the evidence of a known bug that the checker has found with the violation, if any.
 	Precondition history.Precondition `json:"precondition,omitempty"`

@@ -120,6 +120,9 @@ func (c watches) Check(ctx context.Context, h *history.History) checking.Result 
 		result := contradictionResult(h, checking.BrokenWatch, f, r.Counts.Calls, "of a watch that received the wrong events")
 		result.Why += fmt.Sprintf(" (%s)", g)
 		result.Findings[0].Variant = variant
+		if variant == "event-after-progress" {
+			result.Findings[0].Formerly = []string{"watch/broken-watch/events-go-back"}
+		}
 		found = append(found, checking.Violation{Result: result, Continued: passed})
 	}
 	for _, f := range r.Breaks {

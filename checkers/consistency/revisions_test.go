@@ -55,6 +55,27 @@ func TestEarlyProgressDoesNotStopTheRun(t *testing.T) {
 	checktest.RequireResult(t, r, checking.Invalid, "broken-watch/progress-before-start !n1@5")
 }
 
+// The replay knows no revision after 2, so it cannot tell that the notification is early until the event comes.
+func TestAnEventAfterProgress(t *testing.T) {
+	const current, former = "watch/broken-watch/event-after-progress", "watch/broken-watch/events-go-back"
+	watched := func(created string) *history.History {
+		return checktest.HistoryOf(t,
+			checktest.Call{F: "put", Input: `{"put":{"key":"b","value":"1"}}`, Output: `{}`, Start: 0, End: 1, Kind: checktest.OK, Revision: 2},
+			checktest.Call{
+				F: "watch", Input: `{"watch":{"key":"a","progress":true}}`, Start: 2, End: 5, Kind: checktest.OK,
+				Output: `{"watched":{"created":` + created + `,"batches":[{"revision":4},{"revision":4,"events":[[["a","1",4,4,1,0],0]]}]}}`,
+			})
+	}
+	judge := func(h *history.History, o checking.Options) checking.Result {
+		return o.Judge(t.Context(), "watch", Checkers()["watch"].New(checking.DefaultOptions(), ""), h)
+	}
+	require.Equal(t, []string{current}, checktest.Signatures(judge(watched("2"), checking.Options{}).Findings))
+	require.Equal(t, []string{former}, checktest.Signatures(judge(watched("4"), checking.Options{}).Findings), "an old event")
+
+	accepted := checking.Options{Accepted: []history.KnownBug{{Signatures: []string{former}, Tolerated: true}}}
+	require.Equal(t, []string{current}, checktest.Signatures(judge(watched("2"), accepted).Tolerated))
+}
+
 // A busy machine explains a silent watch only if its member did not answer other clients meanwhile.
 func TestSilentWatchOnAStarvedMachine(t *testing.T) {
 	for readsUntil, want := range map[int]checking.Verdict{0: checking.Unknown, 4000: checking.Unknown, 10000: checking.Invalid} {

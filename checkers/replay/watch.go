@@ -231,9 +231,11 @@ func (w *watched) revision(at int64, events mvcc.Events, fragment bool) (*Findin
 		return w.as(eventBeforeStart).broke(Filter, nil,
 			"received revision %d, which is before its start revision", at)
 	case at < w.next && at != w.last:
-		return w.as(eventsGoBack).broke(Ordered, nil, "received revision %d after a progress notification for revision "+
-			"%d", at,
-			w.next-1)
+		w.as(eventOvertaken)
+		if w.call.Op.Watch.From == 0 && at <= w.call.Result.Watched.Created { // the event is older than the watch
+			w.as(eventsGoBack)
+		}
+		return w.broke(Ordered, nil, "received revision %d after a progress notification for revision %d", at, w.next-1)
 	}
 	if e, c, ok := w.missed(at); ok {
 		w.as(w.gap(e.Mod, at))

@@ -11,6 +11,7 @@ import (
 // guarantee. They are part of signatures, and must not change.
 const (
 	progressAhead    = "progress-ahead-of-events"  // etcd#15220
+	eventOvertaken   = "event-after-progress"      // etcd#15220
 	eventsGoBack     = "events-go-back"            // etcd#15271
 	eventsCompacted  = "events-lost-to-compaction" // etcd#17529
 	deleteCompacted  = "delete-lost-to-compaction" // etcd#18089
