@@ -22,12 +22,13 @@ func KnownBugs(h *history.History, results []checking.Result) (sentences []strin
 	for _, r := range results {
 		for _, f := range r.Findings {
 			for _, b := range matching(f, t.KnownBugs) {
+				link := prose.IfSet("; see %s", b.Link)
 				if b.Identifiable() {
-					add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn))
+					add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn)+link)
 					continue
 				}
 				add("this has the same symptom as %s, but may have another cause", b,
-					prose.IfSet(": upgrade to %s or later to rule that bug out", b.FixedIn))
+					prose.IfSet(": upgrade to %s or later to rule that bug out", b.FixedIn)+link)
 			}
 		}
 		for _, f := range r.Tolerated {
@@ -50,7 +51,8 @@ func KnownBugs(h *history.History, results []checking.Result) (sentences []strin
 	return sentences
 }
 
-// matching returns the known bug of a finding, and the target's others that share its signature.
+// matching returns the known bug of a finding, and the target's others that share its signature. Former signatures are
+// broader, so they count only if that bug was found by one.
 func matching(f checking.Finding, listed []history.KnownBug) []history.KnownBug {
 	if f.Known == nil {
 		return nil
@@ -58,7 +60,8 @@ func matching(f checking.Finding, listed []history.KnownBug) []history.KnownBug 
 	all := []history.KnownBug{*f.Known}
 	for _, b := range listed {
 		candidate := b.Ref != "" && b.Avoided == "" && (b.When == "" || b.When == f.Precondition)
-		if candidate && slices.ContainsFunc(b.Signatures, f.HasSignature) {
+		formerly := !f.Known.Causes(f.Signature) && slices.ContainsFunc(b.Signatures, f.HasSignature)
+		if candidate && (b.Causes(f.Signature) || formerly) {
 			all = append(all, b)
 		}
 	}

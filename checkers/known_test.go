@@ -75,6 +75,16 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	}
 }
 
+func TestABugIsNamedWithItsLink(t *testing.T) {
+	f := checking.Finding{Signature: "watch/broken-watch/new", Formerly: []string{"watch/broken-watch/old"}}
+	ofNew := history.KnownBug{Ref: "db#1", About: "new", Link: "https://example.com/1", Signatures: []string{f.Signature}}
+	ofOld := history.KnownBug{Ref: "db#2", About: "old", Signatures: f.Formerly}
+	f.Known = &ofNew
+	h := historyWithAlarms(t, []history.KnownBug{ofNew, ofOld})
+	require.Equal(t, []string{"this has the same symptom as db#1 (new), but may have another cause; see https://example.com/1"},
+		KnownBugs(h, []checking.Result{{Findings: []checking.Finding{f}}}))
+}
+
 // A checker that stops at its first violation cannot vouch for the rest.
 func TestAToleratedFindingThatEndsTheCheck(t *testing.T) {
 	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Write("k", 2, 2, 3), checktest.Read("k", "1", 4, 5), checktest.Read("k", "2", 6, 7))

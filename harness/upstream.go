@@ -33,7 +33,7 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 		if b.Library != "" {
 			b, affected = listed.For(t.About)
 		}
-		if !affected {
+		if !affected || t.isUnlikely(b) {
 			continue
 		}
 
@@ -47,6 +47,15 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 		known = append(known, b)
 	}
 	return known
+}
+
+// isUnlikely reports whether a run should not name a bug: its cluster has the wrong size, or a planted bug is the
+// likelier cause of the symptom. That is a guess, so it never applies to a bug that a run may tolerate or avoid.
+func (t *Test) isUnlikely(b history.KnownBug) bool {
+	onlyNamed := !b.Identifiable() && b.Trigger == ""
+	wrongSize := t.Nodes < b.MinNodes || t.Nodes > cmp.Or(b.MaxNodes, t.Nodes)
+	wrongCluster := wrongSize && !t.About.Attached // an attached cluster may have further members
+	return onlyNamed && (wrongCluster || t.About.Bug != "")
 }
 
 // libraryReporter is a target that can find the release of a library in its members' program, or else returns "".

@@ -55,6 +55,24 @@ func TestKnownBugs(t *testing.T) {
 			&history.KnownBug{FixedIn: "v3.5.4"}},
 		{"another bug is planted", []string{"v3.5.3"}, func(t *Test, _ *target.UpstreamBug) { t.About.Bug = "other" },
 			&history.KnownBug{FixedIn: "v3.5.4", Tolerated: true}},
+		{"it needs peers", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			t.Nodes = 1
+			b.Narrow, b.MinNodes = false, 2
+		}, nil},
+		{"it needs a single member", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			t.Nodes = 2
+			b.Narrow, b.MaxNodes = false, 1
+		}, nil},
+		{"an attached member may have peers", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			t.Nodes, t.About.Attached = 1, true
+			b.Narrow, b.MinNodes = false, 2
+		}, &history.KnownBug{}},
+		{"the size changes no verdict", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			t.Nodes, b.MinNodes = 1, 2
+		}, &history.KnownBug{Tolerated: true}},
+		{"a planted bug is the likelier cause", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			t.About.Bug, b.Narrow = "other", false
+		}, nil},
 		{"never triggered", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
 			b.Trigger, b.NeverTriggered, t.FailOnKnownBugs = "request", true, true
 		}, &history.KnownBug{Avoided: "request"}},

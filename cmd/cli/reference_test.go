@@ -347,8 +347,7 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 
 	m.text("#### Known bugs of %s", name)
 	rows = nil
-	bugs, _ := server.(target.UpstreamBugLister).UpstreamBugs()
-	for _, b := range bugs {
+	for _, b := range e.KnownBugs {
 		treatment := "invalid"
 		switch {
 		case b.Trigger != "":
@@ -365,8 +364,12 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 		if b.AtMostEpisodes != "" {
 			treatment += " in " + string(b.AtMostEpisodes) + " episodes"
 		}
+		about := b.About
+		if page, ok := strings.CutPrefix(b.Link, "docs/"); ok {
+			about = fmt.Sprintf("[%s](../%s)", about, page)
+		}
 		seen := strings.TrimSpace(b.Library + " " + b.LastSeen)
-		rows = append(rows, []string{b.Name(), b.About, b.Since, strings.Join(b.Fixed, ", "), seen, treatment, code(b.Signatures...)})
+		rows = append(rows, []string{b.Name(), about, b.Since, strings.Join(b.Fixed, ", "), seen, treatment, code(b.Signatures...)})
 	}
 	m.table([]string{"ID", "symptom", "since", "fixed in", "last seen in", "in a series without a fix", "signatures"}, rows)
 }

@@ -23,6 +23,8 @@ type KnownBug struct {
 	Ref string `json:"ref,omitempty"`
 	// About describes the bug in a few words, or is the user's reason for accepting it.
 	About string `json:"about"`
+	// Link is the page that explains it: a web address, or a path in sunder's repository.
+	Link string `json:"link,omitempty"`
 	// Signatures are the signatures of the findings that it causes.
 	Signatures []string `json:"signatures"`
 	// Target names the only target that has the bug. It is empty for any target, and in a target's own list.
@@ -37,6 +39,8 @@ type KnownBug struct {
 	Fixed []string `json:"fixed,omitempty"`
 	// LastSeen is the newest release that has shown the bug. A later one is assumed to have it too, and runs say that.
 	LastSeen string `json:"last_seen,omitempty"`
+	// MinNodes and MaxNodes limit the size of the clusters that can have a target's bug; 0 is no limit.
+	MinNodes, MaxNodes int `json:"-"`
 
 	// When is the evidence that the history must have for a finding to be this bug; empty if it needs none.
 	When Precondition `json:"when,omitempty"`

@@ -2,6 +2,9 @@ package consul
 
 import (
 	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
 
 	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -10,19 +13,21 @@ import (
 
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	// The signatures of regainedLeadership are those of any stale read, and no precondition describes its cause. Weaker
-	// reads and a planted bug are much likelier causes, so a run with either does not name it.
-	planted, weak := len(t.env) > 0, t.Consistency != Consistent
+	bolt := strings.Contains(strings.Join(t.Flags, " "), `"boltdb"`)
+	mayBeBolt := bolt || t.ownFile || len(t.Others) > 0 || semver.Compare(t.version, firstWithWAL) < 0
 	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), func(b target.UpstreamBug) bool {
-		if b.Ref == regainedLeadership {
-			return planted || weak
+		switch b.Ref {
+		case "consul/regained-leadership", libraries.LateConfirmation: // weaker reads may be stale anyway
+			return t.Consistency != Consistent
+		case "hashicorp/raft#697": // with raft-wal, a snapshot deletes the whole log
+			return !mayBeBolt
+		case "consul/sealed-segment":
+			return bolt
 		}
-		return b.Ref == libraries.LateConfirmation && weak
+		return false
 	})
 	return bugs, append([]string{t.version}, t.Others...)
 }
-
-const regainedLeadership = "consul/regained-leadership"
 
 // lastSeen is the newest release that has shown the bugs below.
 const lastSeen = "v1.22.7"
@@ -58,7 +63,23 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 	},
 	{
 		// It is not narrow: tolerating it would hide every other stale read.
-		Ref: regainedLeadership, About: "a server that regains leadership can answer consistent reads from old state",
-		LastSeen: lastSeen, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
+		Ref:      "consul/regained-leadership",
+		About:    "a server that regains leadership can answer consistent reads from old state",
+		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
+	},
+	{
+		Ref: "consul/sealed-segment", About: "a server that crashes at the end of a log segment cannot append",
+		Link:  "docs/project/findings.md#a-crash-at-the-end-of-a-log-segment-stops-a-server",
+		Since: "v1.15.0", LastSeen: lastSeen, Signatures: libraries.CannotAppend,
+	},
+	{
+		Ref: "consul/failed-transfer", About: "a new leader whose transfer fails refuses consistent reads for a minute",
+		Link:     "docs/project/findings.md#a-failed-transfer-costs-a-new-leader-a-minute",
+		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"recovery/no-recovery/member-hangs"},
+	},
+	{
+		Ref: "consul#6852", About: "a server deadlocks after many changes of leader", LastSeen: lastSeen, MinNodes: 2,
+		Link:       "docs/project/findings.md#a-server-deadlocks-after-many-changes-of-leader",
+		Signatures: []string{"recovery/no-recovery/member-behind", "recovery/no-recovery/member-hangs"},
 	},
 })

@@ -11,12 +11,12 @@ import (
 	"github.com/sunder-dev/sunder/targets/internal/libraries"
 )
 
-// knownBugsOf returns the bugs that a run with some planted bugs and a consistency mode knows of.
-func knownBugsOf(t *testing.T, c Consistency, planted ...string) []target.UpstreamBug {
+// knownBugsOf returns the bugs that a run with a consistency mode knows of.
+func knownBugsOf(t *testing.T, c Consistency) []target.UpstreamBug {
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	create := Entry().New(flags)
 	require.NoError(t, flags.Set("consistency", string(c)))
-	created, err := create(target.Config{Version: DefaultVersion, Bugs: planted})
+	created, err := create(target.Config{Version: DefaultVersion})
 	require.NoError(t, err)
 	consul := created.(*Target)
 	defer consul.Close()
@@ -56,9 +56,29 @@ func TestOtherStaleReadsAreNotRegainedLeadership(t *testing.T) {
 	ofWeakReads := slices.DeleteFunc(slices.Clone(others), func(b target.UpstreamBug) bool { return b.Ref == libraries.LateConfirmation })
 	require.Equal(t, ofWeakReads, knownBugsOf(t, Stale))
 	require.Equal(t, ofWeakReads, knownBugsOf(t, Default))
-	for _, planted := range Bugs() {
-		require.Equal(t, others, knownBugsOf(t, Consistent, planted.Name), planted.Name)
-	}
 
 	require.True(t, slices.ContainsFunc(Entry().KnownBugs, explainsStaleReads), "--known-bugs must still accept its ID")
+}
+
+func TestBugsOfALogStore(t *testing.T) {
+	const loop, sealed = "hashicorp/raft#697", "consul/sealed-segment"
+	for name, c := range map[string]struct {
+		server *Target
+		want   []string
+	}{
+		"the default":         {&Target{version: DefaultVersion}, []string{sealed}},
+		"BoltDB":              {&Target{version: DefaultVersion, Flags: []string{`-hcl=raft_logstore { backend="boltdb" }`}}, []string{loop}},
+		"the user's file":     {&Target{version: DefaultVersion, deployment: deployment{ownFile: true}}, []string{loop, sealed}},
+		"an earlier version":  {&Target{version: "v1.18.0"}, []string{loop, sealed}},
+		"after an old server": {&Target{version: DefaultVersion, Others: []string{"v1.18.0"}}, []string{loop, sealed}},
+	} {
+		var names []string
+		bugs, _ := c.server.UpstreamBugs()
+		for _, b := range bugs {
+			if b.Name() == loop || b.Name() == sealed {
+				names = append(names, b.Name())
+			}
+		}
+		require.Equal(t, c.want, names, name)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,7 +14,8 @@ import (
 
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	return upstreamBugs, append([]string{t.Version}, t.Others...)
+	lacksAuth := func(b target.UpstreamBug) bool { return b.Ref == "etcd#14571" && t.access.Secret == "" }
+	return slices.DeleteFunc(slices.Clone(upstreamBugs), lacksAuth), append([]string{t.Version}, t.Others...)
 }
 
 // lastSeen is the newest release that has shown the bugs without a fix.
@@ -33,7 +35,8 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#14370", About: "a cluster of one member loses acknowledged writes in a crash",
-		Fixed: []string{"v3.4.21", "v3.5.5"}, Signatures: []string{"linear/lost-write"},
+		Fixed: []string{"v3.4.21", "v3.5.5"}, MaxNodes: 1,
+		Signatures: append([]string{"linear/lost-write", "linear/stale-read", "kv/stale-read"}, reusedRevision...),
 	},
 	{
 		Ref: "etcd#14110", About: "a member panics if a read-only transaction is cancelled", Since: "v3.5.0",
@@ -42,15 +45,15 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#15220", About: "progress notifications overtake events", Fixed: []string{"v3.4.25", "v3.5.8"},
-		Signatures: []string{"watch/broken-watch/progress-ahead-of-events"},
+		Signatures: []string{"watch/broken-watch/progress-ahead-of-events", "watch/broken-watch/event-after-progress"},
 	},
 	{
 		Ref: "etcd#15271", About: "watches receive old events again after a snapshot", Fixed: []string{"v3.4.25", "v3.5.8"},
-		Signatures: []string{"watch/broken-watch/events-go-back", "watch/broken-watch/event-before-start"},
+		MinNodes: 2, Signatures: []string{"watch/broken-watch/events-go-back", "watch/broken-watch/event-before-start"},
 	},
 	{
 		Ref: "etcd#15247", About: "a leader whose disk hangs ends leases after it was deposed",
-		Fixed: []string{"v3.4.31", "v3.5.13"}, Signatures: earlyExpiry,
+		Fixed: []string{"v3.4.31", "v3.5.13"}, MinNodes: 2, Signatures: earlyExpiry,
 	},
 	{
 		Ref: "etcd#17529", About: "slow watches lose events to a compaction", Fixed: []string{"v3.4.31", "v3.5.13"},
@@ -79,8 +82,7 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#17780", About: "the revision decreases after a crash in a compaction",
-		Fixed:      []string{"v3.4.32", "v3.5.14"},
-		Signatures: []string{"kv/wrong-answer/revision-went-back", "kv/wrong-answer/revision-made-twice"},
+		Fixed: []string{"v3.4.32", "v3.5.14"}, Signatures: reusedRevision,
 	},
 	{
 		Ref: "etcd#20615", About: "a lease can be renewed after its revocation",
@@ -89,19 +91,20 @@ var upstreamBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#20271", About: "a defragmentation can replace the database of a snapshot that is being installed",
-		Fixed: []string{"v3.4.38", "v3.5.23", "v3.6.5"}, Signatures: databaseBehind,
+		Fixed: []string{"v3.4.38", "v3.5.23", "v3.6.5"}, MinNodes: 2, Signatures: databaseBehind,
 	},
 	{
 		Ref: "etcd#20418", About: "reads can be stale after a pause, or during a change of leader",
-		Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, Signatures: []string{"linear/stale-read", "kv/stale-read"},
+		Since: "v3.4.20", Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, MinNodes: 2,
+		Signatures: []string{"linear/stale-read", "kv/stale-read"},
 	},
 	{
 		Ref: "etcd#14571", About: "a member keeps old permissions after a snapshot", Since: "v3.4.20",
-		Fixed: []string{"v3.4.22"}, Signatures: []string{"linear/stale-read"},
+		Fixed: []string{"v3.4.22"}, MinNodes: 2, Signatures: []string{"linear/stale-read"},
 	},
 	{
 		Ref: "etcd#14571", About: "a member keeps old permissions after a snapshot", Since: "v3.5.5",
-		Fixed: []string{"v3.5.6"}, Signatures: []string{"linear/stale-read"},
+		Fixed: []string{"v3.5.6"}, MinNodes: 2, Signatures: []string{"linear/stale-read"},
 	},
 	{
 		// The WAL restores the writes that the old database lacks, unless a snapshot was taken since.
@@ -180,6 +183,28 @@ var upstreamBugs = []target.UpstreamBug{
 		Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"},
 	},
 	{
+		ID: "etcd/lost-rename", Ref: unreported, Since: "v3.5.0", LastSeen: lastSeen, MinNodes: 2,
+		About:      "a member that loses power just after it has received a snapshot diverges, or cannot start",
+		Link:       "docs/project/findings.md#a-member-diverges-or-cannot-start-after-receiving-a-snapshot",
+		Signatures: append([]string{"state/diverged-state"}, databaseBehind...),
+	},
+	{
+		ID: "etcd/unapplied-grant", Ref: unreported, About: "a leader with a slow disk does not find a new lease",
+		Link: "docs/project/findings.md#a-keep-alive-does-not-find-a-new-lease", LastSeen: lastSeen, MinNodes: 2,
+		Signatures: []string{"kv/wrong-answer/early-expiry", "kv/wrong-answer/wrong-lease-state"},
+	},
+	{
+		ID: "etcd/unanswered-snapshot", Ref: unreported, About: "a follower hangs if its answer to a snapshot is lost",
+		Link:     "docs/project/findings.md#a-follower-gets-no-entries-after-an-unanswered-snapshot",
+		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"recovery/no-recovery/member-hangs"},
+	},
+	{
+		ID: "etcd/early-compaction", Ref: unreported, About: "a member panics if it compacts before it has started",
+		Link: "docs/project/findings.md#a-compaction-during-the-start-ends-in-a-panic", LastSeen: lastSeen,
+		Signatures: []string{"log/panic/nil-dereference/etcdserver-etcdserver-processinternalraftrequestonce/" +
+			"etcdserver-etcdserver-compact/v3compactor-periodic-run"},
+	},
+	{
 		ID: "etcd#20615", Ref: "what remains of etcd#20615",
 		About:    "despite the fix, a keep-alive can succeed although its lease expires meanwhile",
 		LastSeen: lastSeen, Narrow: true, When: precondition.ExpiryDuringRenewal, AtMost: "5+3%",
@@ -221,9 +246,12 @@ var earlyExpiry = []string{
 	"kv/wrong-answer/early-expiry-in-handover",
 }
 
+var reusedRevision = []string{"kv/wrong-answer/revision-went-back", "kv/wrong-answer/revision-made-twice"}
+
 // databaseBehind are the signatures of a member that starts with a database older than its last snapshot.
 var databaseBehind = []string{
 	"log/panic/failed-to-recover-backend-from-snapshot", "log/panic/panic-failed-to-recover-backend-from-snapshot",
+	"recovery/no-restart/failed-to-recover-backend-from-snapshot",
 }
 
 // A knownCrash is a crash that its log line identifies.

@@ -1,9 +1,12 @@
 package etcd
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 func TestAffectedReleases(t *testing.T) {
@@ -30,4 +33,24 @@ func TestAffectedReleases(t *testing.T) {
 		}
 		require.Equal(t, c.fixedIn, fixes, c)
 	}
+}
+
+// A cluster gets only the suggestions that fit its size and its authentication.
+func TestCausesOfAStaleRead(t *testing.T) {
+	causes := func(server *Target, nodes int) (names []string) {
+		bugs, _ := server.UpstreamBugs()
+		for _, b := range bugs {
+			fits := nodes >= b.MinNodes && (b.MaxNodes == 0 || nodes <= b.MaxNodes)
+			if fits && b.Causes("linear/stale-read") {
+				names = append(names, b.Name())
+			}
+		}
+		return slices.Compact(names)
+	}
+	server := &Target{}
+	require.Equal(t, []string{"etcd#14370"}, causes(server, 1))
+	require.Equal(t, []string{"etcd#20418"}, causes(server, 3))
+
+	server.SetAccess(target.Access{Secret: "password"})
+	require.Equal(t, []string{"etcd#20418", "etcd#14571"}, causes(server, 3))
 }

@@ -31,7 +31,8 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 	},
 	{
 		Ref: "consul/outdated-snapshot", About: "such a snapshot deletes a server's later entries, and it cannot start again",
-		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Signatures: []string{"log/panic/panic-log-not-found"},
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, MinNodes: 2,
+		Signatures: []string{"log/panic/panic-log-not-found"},
 	},
 	{
 		// It has a signature of its own, so that a run which avoids it still rules out other outages.
@@ -40,8 +41,24 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Trigger: target.RepeatedTransfers, When: precondition.RepeatedTransfers,
 		Symptom: "recovery/no-recovery", Signatures: []string{"recovery/no-recovery/after-repeated-transfers"},
 	},
+	{
+		Ref: "hashicorp/raft#697", About: "a deposed leader installs the same snapshot again and again",
+		Link:    "docs/project/findings.md#a-deposed-leader-installs-the-same-snapshot-again-and-again",
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, MinNodes: 2, Signatures: CannotAppend,
+	},
+	{
+		Ref: "hashicorp/raft/stale-candidate", About: "a candidate that remembers a lost leader refuses all pre-votes",
+		Link:    "docs/project/findings.md#a-candidate-of-hashicorpraft-remembers-a-lost-leader",
+		Library: HashicorpRaft, Since: "v1.7.0", LastSeen: "v1.7.3",
+		Signatures: []string{"recovery/no-recovery/majority-has-no-leader"},
+	},
 	lateConfirmationAs("linear/stale-read"),
 	lateConfirmationAs("linear/reverted-value"),
+}
+
+// CannotAppend are the signatures of a member that answers, but takes no entries.
+var CannotAppend = []string{
+	"recovery/no-recovery", "recovery/no-recovery/member-behind", "recovery/no-recovery/majority-cannot-write",
 }
 
 // LateConfirmation names the bug of VerifyLeader, which was first seen in Consul.
