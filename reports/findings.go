@@ -40,9 +40,10 @@ type SuiteFinding struct {
 	With string `json:"with,omitempty"`
 	// Others has, in the first finding of a row, the other signatures, separated by spaces.
 	Others   string   `json:"others,omitempty"`
-	Sentence string   `json:"sentence"` // what happened in one run
-	First    Sighting `json:"first"`    // the first run that had it
-	Last     Sighting `json:"last"`     // the latest one
+	Sentence string   `json:"sentence"`            // what happened in one run
+	First    Sighting `json:"first"`               // the first run that had it
+	Last     Sighting `json:"last"`                // the latest one
+	KnownBug string   `json:"known_bug,omitempty"` // a sentence on the first known bug that it may be
 	// Hits counts the runs that had it, out of Runs. They include repeats, and begin again if it returns.
 	Hits int `json:"hits"`
 	Runs int `json:"runs"`

@@ -175,8 +175,8 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 	}
 	for _, f := range s.Findings {
 		if f.With == "" {
-			line := fmt.Sprintf("%s: %s: %s. %s", f.State, f.Title(), f.Progress(), f.Unchecked)
-			fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line)))
+			line := strings.TrimSpace(fmt.Sprintf("%s: %s: %s. %s", f.State, f.Title(), f.Progress(), f.KnownBug))
+			fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line+" "+f.Unchecked)))
 		}
 	}
 	fmt.Fprintf(w, "%s: %s, in %s\n", s.Name, totals, s.Took.Round(time.Second))

@@ -115,7 +115,7 @@ func writeFindings(b *strings.Builder, s reports.Suite) {
 	}
 	for _, f := range rows[:min(len(rows), most)] {
 		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", markdown(string(f.State)), markdown(f.Title()),
-			markdown(f.Progress()), markdown(strings.Join([]string{f.Sentence, f.Accepted, f.Unchecked}, " ")))
+			markdown(f.Progress()), markdown(strings.Join([]string{f.Sentence, f.KnownBug, f.Accepted, f.Unchecked}, " ")))
 	}
 	if len(rows) > most {
 		fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(rows)-most)

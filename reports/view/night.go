@@ -69,6 +69,8 @@ func (r row) Advice() string {
 			"Fix it, or replace them with a new ticket.", r.Settled)
 	case r.State == reports.StateReturned:
 		return "It had been closed, so no old ticket counts. Look for a regression, and fix it or give it a new ticket."
+	case r.HitsTonight > 0 && r.KnownBug != "":
+		return "Compare it with the known bug. If it is that bug, upgrade or give it a ticket."
 	case r.HitsTonight > 0, r.State == reports.StateNew:
 		return "Fix it, or give it a ticket."
 	case r.Blocked != "":

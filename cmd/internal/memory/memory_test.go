@@ -589,6 +589,22 @@ func TestARepeatNeedsTheFaultsInAnOldExamplesHistory(t *testing.T) {
 	require.Contains(t, result.Findings[0].Blocked, "the faults that showed it are not known")
 }
 
+func TestARowNamesItsKnownBug(t *testing.T) {
+	const want = "This has the same symptom as db#1 (it panics), but may have another cause; see https://example.com/1."
+	known := bugA
+	known.Known = &history.KnownBug{Ref: "db#1", About: "it panics", Link: "https://example.com/1"}
+	n := newNightly(t)
+	result := n.night(known)
+	require.Equal(t, "failed; new log/a 1/1", morning(result))
+	require.Equal(t, want, result.Findings[0].KnownBug)
+
+	page, err := os.ReadFile(filepath.Join(n.path, "index.html"))
+	require.NoError(t, err)
+	require.Contains(t, string(page), want)
+	require.NotContains(t, string(page), "Fix it")
+	require.Equal(t, want, n.night(valid).Findings[0].KnownBug, "the memory keeps it")
+}
+
 func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
 	crash := func(signatures ...string) recordtest.Run {
 		return recordtest.Run{Signatures: signatures, Formerly: "log/a log/b"}

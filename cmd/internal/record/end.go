@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
@@ -272,17 +273,21 @@ func (r Results) violations() (all []Violation) {
 	}
 
 	described := map[string]string{}
+	known := map[string]string{}
 	shownAt := map[string]time.Duration{}
 	for _, result := range r.Results {
 		for _, f := range result.Findings {
 			described[f.Signature] = cmp.Or(described[f.Signature], f.Anomaly.Why)
+			known[f.Signature] = cmp.Or(known[f.Signature], knownBugOf(f))
 			shownAt[f.Signature] = cmp.Or(shownAt[f.Signature], f.At)
 		}
 	}
 	for _, signature := range signatures {
 		why := foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)
 		had := s.Had.Until(cmp.Or(shownAt[signature], s.Duration))
-		all = append(all, Violation{Signature: signature, Why: why, Formerly: s.Formerly[signature], Had: had})
+		all = append(all, Violation{
+			Signature: signature, Why: why, KnownBug: known[signature], Formerly: s.Formerly[signature], Had: had,
+		})
 	}
 
 	if s.Found != nil {
@@ -292,6 +297,15 @@ func (r Results) violations() (all []Violation) {
 		}
 	}
 	return all
+}
+
+// knownBugOf returns the sentence with which a report names the target's bug that a finding may be, or "".
+func knownBugOf(f checking.Finding) string {
+	if f.Known == nil || f.Known.Ref == "" {
+		return ""
+	}
+	sentences := checkers.KnownBugs(&history.History{}, []checking.Result{{Findings: []checking.Finding{f}}})
+	return prose.Capital(foreign.Clip(sentences[0], maxWhy)) + "."
 }
 
 // conclude returns an attempt in the directory root with its end.

@@ -74,6 +74,7 @@ func (r Row) list(evidence string) (all []reports.SuiteFinding) {
 			e = best
 		}
 		listed.Sentence = e.Sentence
+		listed.KnownBug = e.KnownBug
 		listed.Command = e.Command
 		listed.Dir = e.Path(evidence)
 		all = append(all, listed)

@@ -62,6 +62,7 @@ type Run struct {
 type Violation struct {
 	Signature string `json:"signature"`
 	Why       string `json:"why"`
+	KnownBug  string `json:"known_bug,omitempty"` // see [reports.SuiteFinding]
 	// Formerly has the broader signatures that earlier releases gave it.
 	Formerly []string `json:"formerly,omitempty"`
 	// Had is what the run had had when it showed the violation.
@@ -97,9 +98,10 @@ type Example struct {
 	// Job and Class name its series and its test case.
 	Job   string `json:"job"`
 	Class string `json:"class"`
-	// Signature and Sentence describe its violation, and Command repeats it.
+	// Signature, Sentence and KnownBug describe its violation, and Command repeats it.
 	Signature string `json:"signature,omitempty"`
 	Sentence  string `json:"sentence,omitempty"`
+	KnownBug  string `json:"known_bug,omitempty"`
 	Command   string `json:"command,omitempty"`
 	// Settings are its values of the flags that describe the load. Profile has chosen the server's from its seed.
 	Settings map[string]string `json:"settings,omitempty"`
@@ -135,6 +137,7 @@ func (r *Run) exampleOf(v Violation) Example {
 	e := r.Example
 	e.Signature = v.Signature
 	e.Sentence = foreign.Clip(strings.TrimSuffix(v.Why, ".")+".", maxSentence)
+	e.KnownBug = v.KnownBug
 	e.Had = v.Had
 	e.Measured = false
 	return e

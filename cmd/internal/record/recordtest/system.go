@@ -37,6 +37,7 @@ type Run struct {
 	Server, Variant string
 	// Formerly is the signature that an earlier release gave each of them.
 	Formerly string
+	Known    *history.KnownBug // the bug that has their symptom
 	// Faults are the families of its faults, and Episodes counts those of the tolerated finding [Tolerated].
 	Faults   []string
 	Episodes int
@@ -203,7 +204,7 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 	for _, signature := range s.Signatures {
 		s.Formerly[signature] = strings.Fields(r.Formerly)
 		anomaly := checking.Anomaly{Why: "<b>" + signature + "</b> happened."}
-		findings = append(findings, checking.Finding{Signature: signature, Anomaly: anomaly})
+		findings = append(findings, checking.Finding{Signature: signature, Anomaly: anomaly, Known: r.Known})
 	}
 	result := checking.Result{Checker: "log", Verdict: s.Verdict, Reason: s.Reason, Findings: findings}
 	return record.Results{Summary: s, Results: []checking.Result{result}}
