@@ -70,6 +70,7 @@ func (d *Disk) mount() error {
 		return errors.Join(err, unix.Unmount(d.dir, unix.MNT_DETACH), unix.Close(device))
 	}
 	top := &entry{LoopbackNode: root.(*fs.LoopbackNode), disk: d}
+	// The options set no timeouts, so the kernel caches no names. The undo of a rename relies on that.
 	options := &fs.Options{MountOptions: fuse.MountOptions{
 		DisableXAttrs: true, ExplicitDataCacheControl: true, // see keepCache
 	}}
@@ -120,13 +121,8 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 	if torn != nil {
 		share = torn.Float64()
 	}
-	files := make([]*file, 0, len(d.files))
-	for _, f := range d.files {
-		files = append(files, f)
-	}
-	slices.SortFunc(files, func(a, b *file) int { return cmp.Compare(a.id.inode, b.id.inode) })
 	now := time.Now()
-	for _, f := range files {
+	for _, f := range d.sortedFiles() {
 		f.mu.Lock()
 		f.unsynced.age(now)
 		changed := !f.unsynced.idle()
@@ -144,6 +140,11 @@ func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 		}
 	}
 	return lost, err
+}
+
+// sortedFiles returns the files in an order that lets a seed repeat its losses. The caller holds the lock.
+func (d *Disk) sortedFiles() []*file {
+	return slices.SortedFunc(maps.Values(d.files), func(a, b *file) int { return cmp.Compare(a.id.inode, b.id.inode) })
 }
 
 // interrupted returns a function that says for each sector of an interrupted write, in order, whether it has arrived.
@@ -210,10 +211,6 @@ func (d *Disk) busiest(n int) []identity {
 // Close unmounts the disk, and leaves its files in the directory. No process may have files open.
 func (d *Disk) Close() error {
 	d.pace.set(0)
-	return errors.Join(d.unmount(), d.names.Load().close(), d.below.Close())
-}
-
-func (d *Disk) unmount() error {
 	err := unix.Unmount(d.dir, unix.MNT_DETACH)
 	if err == nil {
 		d.server.Wait()
@@ -224,5 +221,5 @@ func (d *Disk) unmount() error {
 		err = errors.Join(err, f.below.Close())
 	}
 	clear(d.files)
-	return err
+	return errors.Join(err, d.names.Load().close(), d.below.Close())
 }

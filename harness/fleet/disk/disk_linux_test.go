@@ -160,6 +160,35 @@ func TestNamesAreLost(t *testing.T) {
 	require.Equal(t, "11", read(t, dir, "new"))
 }
 
+// realdisks compares the losses with those of real file systems. These cases have no counterpart there.
+func TestMetadataIsLost(t *testing.T) {
+	d, dir := mount(t)
+	require.NoError(t, d.KeepNames(time.Time{}))
+	sh := func(script string) { command(t, "sh", "-ec", "cd "+dir+"\n"+script) }
+	lose := func() []string {
+		paths, err := d.LoseMetadata(func() bool { return false })
+		require.NoError(t, err)
+		_, err = d.LoseUnsynced(nil)
+		require.NoError(t, err)
+		return paths
+	}
+	sh(`mkdir snap old; sync .; mv before snap/db; ! mkdir snap`)
+	require.Equal(t, []string{"before", "snap/db"}, lose())
+	require.Equal(t, "there before", read(t, dir, "before"))
+	require.Empty(t, lose())
+
+	sh(`mv before a; rmdir old`)
+	require.Empty(t, lose(), "the removal of a directory is durable, and so is all before it")
+	sh(`mkdir outer; mv a b; mv snap outer`)
+	require.Empty(t, lose(), "so is the move of a directory")
+
+	sh(`rm b`)
+	require.NoError(t, d.KeepNames(time.Time{}))
+	require.Empty(t, lose(), "no file comes back to a wiped disk")
+	sh(`touch before; sync before`)
+	require.Empty(t, lose())
+}
+
 func TestTornWrites(t *testing.T) {
 	d, dir := mount(t)
 	const pages = 64

@@ -34,6 +34,9 @@ func (e *entry) WrapChild(_ context.Context, child fs.InodeEmbedder) fs.InodeEmb
 
 func (e *entry) path() string { return filepath.Join(e.RootData.Path, e.Path(e.Root())) }
 
+// child returns the path of a directory's entry, relative to the disk.
+func (e *entry) child(name string) string { return filepath.Join(e.Path(e.Root()), name) }
+
 // keepCache lets the kernel keep the cached pages of a file when it is opened again. Otherwise the kernel would drop
 // them and read them anew, even while a write to them is still on its way. A process that has mapped the file, as
 // bbolt does, would then continue with the old content.
@@ -52,11 +55,10 @@ func (e *entry) Create(ctx context.Context, name string, flags, mode uint32, out
 	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
 		return nil, nil, 0, errno
 	}
-	var child *fs.Inode
 	var made fs.FileHandle
-	errno := e.disk.names.Load().change(ctx, e.path(), []string{name}, func() (errno syscall.Errno) {
+	child, errno := e.create(ctx, name, func() (child *fs.Inode, errno syscall.Errno) {
 		child, made, _, errno = e.LoopbackNode.Create(ctx, name, flags&^unix.O_TRUNC, mode, out)
-		return errno
+		return child, errno
 	})
 	if errno != 0 {
 		return nil, nil, 0, errno
@@ -270,10 +272,14 @@ func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, sysc
 }
 
 // Fsync implements [fs.FileFsyncer].
-func (h *handle) Fsync(ctx context.Context, _ uint32) syscall.Errno {
+func (h *handle) Fsync(ctx context.Context, flags uint32) syscall.Errno {
+	const dataOnly = 1 // the flag of fdatasync
 	began := time.Now()
 	errno := h.fsync(ctx)
 	if errno == 0 {
+		h.mu.Lock()
+		h.disk.names.Load().syncFile(h.id, h.unsynced.reshaped, flags&dataOnly != 0)
+		h.mu.Unlock()
 		h.disk.synced(began)
 	}
 	return errno

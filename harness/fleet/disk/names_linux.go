@@ -1,9 +1,11 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,12 +21,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// names tracks the unsynced changes of directories. POSIX allows a power failure to undo them: a file that was created,
-// renamed or removed may get its former name back, or none, even if the file itself was synced.
+// names is the undo log of directories. A sync of a directory makes its changes durable, and so does an age of
+// [committed]. The removal of a directory is durable at once.
 //
-// Changes older than [committed] are durable. Two changes that journaling file systems keep atomic are durable at once:
-// the removal of a directory, and a rename between two directories. The rename also makes all earlier changes of both
-// directories durable.
+// [Disk.LoseNames] loses the rest, as POSIX allows, except for renames between directories. [Disk.LoseMetadata] keeps
+// what ext4, XFS and btrfs all keep. The first two commit all changes whenever a sync has metadata to record. btrfs
+// commits a log of only the files and directories that were synced. The tests in realdisks compare all three.
 type names struct {
 	keep *os.File // a directory for displaced files; on the same file system, but outside the disk
 
@@ -32,7 +34,10 @@ type names struct {
 	from    time.Time // earlier changes are durable
 	next    int       // the number of the next displaced file
 	folders map[identity]*folder
-	changes []renaming // the oldest first
+	changes []*renaming // the oldest first
+
+	lastSync time.Time              // of any file or directory; it may have committed all earlier changes
+	logged   map[identity]time.Time // the files and directories that btrfs has in its log, with their last sync
 }
 
 // folder is an open directory.
@@ -41,54 +46,86 @@ type folder struct {
 	below *os.File
 }
 
-// renaming is a change of one directory entry.
-type renaming struct {
+// place is a directory entry.
+type place struct {
 	in   *folder
 	name string
-	was  identity // zero if the entry did not exist
-	kept string   // the old file's hard link in keep; empty for a directory
-	when time.Time
 }
 
-// KeepNames makes the disk track changes of directories, for [Disk.LoseNames]. Changes before the given time are
-// durable at once. Call it before the disk is used, and again after it was wiped.
+// former is the state of a directory entry before a change.
+type former struct {
+	place
+	path string   // relative to the disk
+	was  identity // zero if the entry did not exist
+	kept string   // the old file's hard link in keep; empty for a directory
+}
+
+// renaming is a call that creates, renames or removes a file or directory.
+type renaming struct {
+	entries []former // of a rename: the source, and then the destination
+	file    identity
+	when    time.Time
+	arrival *renaming // the other half of a rename between directories, which this one needs
+	creates    bool
+	beforeMove bool // it is, or precedes, a rename into or out of its directory
+	logged     bool // btrfs has added it to its log
+	synced     bool // it is durable on all three file systems
+}
+
+func (c *renaming) touches(f *folder) bool {
+	return slices.ContainsFunc(c.entries, func(e former) bool { return e.in == f })
+}
+
+// KeepNames makes the disk track changes of directories, so that it can lose them. Changes before the given time are
+// durable at once. Call it before the disk is used, and again when it is wiped.
 func (d *Disk) KeepNames(from time.Time) error {
 	if n := d.names.Load(); n != nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.from = from
-		return nil
+		return n.settle(func(*renaming) bool { return true })
 	}
 	dir := d.dir + ".names"
-	if err := os.Mkdir(dir, 0o700); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil { // a killed process leaves it behind
 		return err
 	}
 	keep, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
-	d.names.Store(&names{keep: keep, from: from, folders: make(map[identity]*folder)})
+	d.names.Store(&names{keep: keep, from: from, folders: map[identity]*folder{}, logged: map[identity]time.Time{}})
 	return nil
 }
 
 // LoseNames undoes the unsynced changes of directories: new files lose their names, and others get theirs back. It
-// returns the number of affected entries. No process may have files open. It makes the content of files durable, so
-// call [Disk.LoseUnsynced] first.
+// returns the number of affected entries. No process may have files open.
 func (d *Disk) LoseNames() (lost int, err error) {
-	n := d.names.Load()
-	if n == nil {
-		return 0, errors.New("the disk does not track changes of directories")
-	}
-	if err := d.unmount(); err != nil { // the kernel caches directory entries
-		return 0, err
-	}
-	lost, err = n.lose()
-	return lost, errors.Join(err, d.mount())
+	paths, err := d.names.Load().lose(func(c *renaming) bool { return c.beforeMove })
+	return len(paths), err
 }
 
-// change saves some entries of a directory, and then calls do, which changes them. The controller's own changes are
-// durable at once.
-func (n *names) change(ctx context.Context, dir string, changed []string, do func() syscall.Errno) syscall.Errno {
+// LoseMetadata begins a power failure as on a real file system, which [Disk.LoseUnsynced] completes. survives decides
+// about each change that may have reached the disk. The result has the paths of the entries that were changed back.
+func (d *Disk) LoseMetadata(survives func() bool) (paths []string, err error) {
+	d.mu.Lock()
+	for _, f := range d.sortedFiles() {
+		f.mu.Lock()
+		f.unsynced.keepSome(survives)
+		f.mu.Unlock()
+	}
+	d.mu.Unlock()
+	inJournal := false // a commit of the journal has all earlier changes too
+	n := d.names.Load()
+	return n.lose(func(c *renaming) bool {
+		inJournal = inJournal || survives()
+		return inJournal || c.synced || c.when.Before(n.lastSync) && survives()
+	})
+}
+
+// change saves some directory entries, and then calls do, which changes them. The controller's own changes are durable
+// at once.
+func (e *entry) change(ctx context.Context, paths []string, do func() syscall.Errno) syscall.Errno {
+	n := e.disk.names.Load()
 	if caller, ok := fuse.FromContext(ctx); n == nil || ok && own(caller.Pid) {
 		return do()
 	}
@@ -97,17 +134,30 @@ func (n *names) change(ctx context.Context, dir string, changed []string, do fun
 	if time.Now().Before(n.from) {
 		return do()
 	}
-	f, err := n.folder(dir)
-	err = errors.Join(err, n.age())
-	for _, name := range changed {
-		if err == nil {
-			err = n.remember(f, name)
-		}
+	c := &renaming{when: time.Now()}
+	err := n.age()
+	for _, path := range paths {
+		err = errors.Join(err, n.remember(c, e.RootData.Path, path))
 	}
 	if err != nil {
 		return fs.ToErrno(err)
 	}
-	return do()
+	n.changes = append(n.changes, c)
+	if errno := do(); errno != 0 {
+		return errno
+	}
+	from, to := c.entries[0], c.entries[len(c.entries)-1]
+	is, directory, err := to.in.lookup(to.name)
+	c.file = cmp.Or(is, from.was)
+	c.creates = from.was == identity{}
+	c.logged = !c.creates && !cmp.Or(n.logged[c.file], n.logged[from.in.id]).IsZero()
+	if from.in != to.in {
+		for _, earlier := range n.changes {
+			earlier.synced = earlier.synced || directory // otherwise, the undo could put a directory inside itself
+			earlier.beforeMove = earlier.beforeMove || earlier.touches(from.in) || earlier.touches(to.in)
+		}
+	}
+	return fs.ToErrno(err)
 }
 
 // folder opens a directory, unless it is open already.
@@ -129,17 +179,19 @@ func (n *names) folder(dir string) (*folder, error) {
 }
 
 // remember saves the current state of a directory entry.
-func (n *names) remember(f *folder, name string) error {
-	is, directory, err := f.lookup(name)
+func (n *names) remember(c *renaming, root, path string) error {
+	f, err := n.folder(filepath.Join(root, filepath.Dir(path)))
 	if err != nil {
 		return err
 	}
-	c := renaming{in: f, name: name, was: is, when: time.Now()}
+	name := filepath.Base(path)
+	is, directory, err := f.lookup(name)
+	e := former{place: place{f, name}, path: path, was: is}
 	if is != (identity{}) && !directory {
-		c.kept = n.another()
-		err = unix.Linkat(int(f.below.Fd()), name, int(n.keep.Fd()), c.kept, 0)
+		e.kept = n.another()
+		err = unix.Linkat(int(f.below.Fd()), name, int(n.keep.Fd()), e.kept, 0)
 	}
-	n.changes = append(n.changes, c)
+	c.entries = append(c.entries, e)
 	return err
 }
 
@@ -158,59 +210,111 @@ func (n *names) another() string {
 	return strconv.Itoa(n.next)
 }
 
-// sync makes the changes of directories durable.
-func (n *names) sync(dirs ...string) (err error) {
+// syncDir makes the changes of a directory durable. Its removal has no undo, so that counts as a commit of all.
+func (n *names) syncDir(dir string, removed bool) error {
 	if n == nil {
 		return nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, dir := range dirs {
-		f, failed := n.folder(dir)
-		if failed != nil {
-			return errors.Join(err, failed)
-		}
-		err = errors.Join(err, n.settle(func(c renaming) bool { return c.in == f }), f.below.Close())
-		delete(n.folders, f.id)
+	f, err := n.folder(dir)
+	if err != nil {
+		return err
 	}
-	return err
+	n.commit(f.id, time.Time{}, func(c *renaming) bool { return removed || c.touches(f) || c.file == f.id })
+	delete(n.folders, f.id)
+	return errors.Join(n.settle(func(c *renaming) bool { return c.touches(f) }), f.below.Close())
+}
+
+// syncFile notes a sync of a file. fdatasync covers a rename only along with a change of the file's size or blocks.
+func (n *names) syncFile(id identity, reshaped time.Time, dataOnly bool) {
+	if n == nil {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	covers := func(c *renaming) bool { return c.file == id && (!dataOnly || c.creates || c.when.Before(reshaped)) }
+	n.commit(id, reshaped, covers)
+}
+
+// commit notes a sync that covers some changes. If it is sure to have metadata to record, it commits the journal of
+// ext4 or XFS, or the log of btrfs. A change that is in all of them is then durable.
+func (n *names) commit(id identity, reshaped time.Time, covers func(*renaming) bool) {
+	for i, c := range slices.Backward(n.changes) {
+		if c.entries[0].in != c.entries[len(c.entries)-1].in { // btrfs may commit the new name and keep the old one
+			c.arrival = new(*c)
+			c.arrival.entries = c.entries[1:]
+			c.entries = c.entries[:1]
+			n.changes = slices.Insert(n.changes, i, c.arrival)
+		}
+	}
+	pending := func(c *renaming) bool { return covers(c) && c.when.After(n.lastSync) }
+	records := reshaped.After(n.lastSync) || slices.ContainsFunc(n.changes, pending)
+	for _, c := range n.changes {
+		inBtrfsLog := c.logged || c.file == id
+		c.synced = c.synced || covers(c) || records && inBtrfsLog
+	}
+	n.lastSync = time.Now()
+	if !reshaped.IsZero() || slices.ContainsFunc(n.changes, covers) { // btrfs logs nothing that is unchanged
+		n.logged[id] = n.lastSync
+	}
 }
 
 // age makes the changes durable that the journal would have committed by now.
 func (n *names) age() error {
-	return n.settle(func(c renaming) bool { return time.Since(c.when) > committed })
+	maps.DeleteFunc(n.logged, func(_ identity, at time.Time) bool { return time.Since(at) > writtenBack })
+	return n.settle(func(c *renaming) bool { return time.Since(c.when) > committed })
 }
 
-// settle makes the matching changes durable.
-func (n *names) settle(there func(renaming) bool) (err error) {
-	n.changes = slices.DeleteFunc(n.changes, func(c renaming) bool {
-		if !there(c) {
-			return false
+// settle makes the matching changes durable, and with each the earlier changes of its entries. It asks about the newest
+// first. On real file systems, a durable entry also implies the creation of its directory.
+func (n *names) settle(durable func(*renaming) bool) (err error) {
+	settled := make(map[place]bool)
+	parents := make(map[identity]bool)
+	for i, c := range slices.Backward(n.changes) {
+		c.synced = c.synced || c.creates && parents[c.file]
+		needed := slices.ContainsFunc(c.entries, func(e former) bool { return settled[e.place] })
+		if !durable(c) && !needed {
+			continue
 		}
-		if c.kept != "" {
-			err = errors.Join(err, unix.Unlinkat(int(n.keep.Fd()), c.kept, 0))
+		if c.arrival != nil {
+			c.arrival.synced = true
 		}
-		return true
-	})
+		for _, e := range c.entries {
+			settled[e.place] = true
+			parents[e.in.id] = true
+			if e.kept != "" {
+				err = errors.Join(err, unix.Unlinkat(int(n.keep.Fd()), e.kept, 0))
+			}
+		}
+		n.changes[i] = nil
+	}
+	n.changes = slices.DeleteFunc(n.changes, func(c *renaming) bool { return c == nil })
 	return err
 }
 
-// lose undoes all changes, the last first.
-func (n *names) lose() (lost int, err error) {
+// lose undoes all changes but the durable ones, the last first. It returns the sorted paths of the affected entries.
+func (n *names) lose(durable func(*renaming) bool) (paths []string, err error) {
+	if n == nil {
+		return nil, errors.New("the disk does not track changes of directories")
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	err = n.age()
-	type place struct {
-		in   *folder
-		name string
+	err = errors.Join(n.age(), n.settle(durable))
+	var entries []former
+	for _, c := range n.changes {
+		entries = append(entries, c.entries...)
 	}
-	before := make(map[place]identity)
-	directories := make(map[identity]string) // their names in keep
-	for _, c := range slices.Backward(n.changes) {
-		is, directory, failed := c.in.lookup(c.name)
-		if _, seen := before[place{c.in, c.name}]; !seen {
-			before[place{c.in, c.name}] = is
+	seen := make(map[place]bool)
+	for _, e := range entries { // the oldest state of each entry comes back
+		if is, _, _ := e.in.lookup(e.name); !seen[e.place] && is != e.was { // the undo reports errors
+			paths = append(paths, e.path)
 		}
+		seen[e.place] = true
+	}
+	directories := make(map[identity]string) // their names in keep
+	for _, c := range slices.Backward(entries) {
+		is, directory, failed := c.in.lookup(c.name)
 		if is != (identity{}) {
 			away := n.another()
 			if directory {
@@ -226,13 +330,13 @@ func (n *names) lose() (lost int, err error) {
 		}
 		err = errors.Join(err, failed)
 	}
-	for at, was := range before {
-		if is, _, failed := at.in.lookup(at.name); failed != nil || is != was {
-			lost++
-		}
-	}
 	n.changes = nil
-	return lost, errors.Join(err, n.forget(), n.empty())
+	clear(n.logged)
+	displaced, failed := os.ReadDir(n.keep.Name())
+	for _, e := range displaced {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(n.keep.Name(), e.Name())))
+	}
+	return slices.Sorted(slices.Values(paths)), errors.Join(err, failed, n.forget())
 }
 
 // forget closes all directories.
@@ -241,15 +345,6 @@ func (n *names) forget() (err error) {
 		err = errors.Join(err, f.below.Close())
 	}
 	clear(n.folders)
-	return err
-}
-
-// empty removes all displaced files.
-func (n *names) empty() error {
-	rest, err := os.ReadDir(n.keep.Name())
-	for _, e := range rest {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(n.keep.Name(), e.Name())))
-	}
 	return err
 }
 
@@ -275,7 +370,7 @@ func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno {
 	if errno := l.dir.disk.refusal.strikes(noFile, node.SyncFails, node.OneSyncFails); errno != 0 {
 		return errno
 	}
-	return fs.ToErrno(l.dir.disk.names.Load().sync(l.dir.path()))
+	return fs.ToErrno(l.dir.disk.names.Load().syncDir(l.dir.path(), false))
 }
 
 // OpendirHandle implements [fs.NodeOpendirHandler].
@@ -296,55 +391,48 @@ func (e *entry) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, s
 	return &listing{opened, opened, opened, e}, 0, 0
 }
 
-// Mkdir implements [fs.NodeMkdirer].
-func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (
+// create calls do, which adds an entry to the directory.
+func (e *entry) create(ctx context.Context, name string, do func() (*fs.Inode, syscall.Errno)) (
 	child *fs.Inode, errno syscall.Errno,
 ) {
-	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
-		return nil, errno
-	}
-	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
-		child, errno = e.LoopbackNode.Mkdir(ctx, name, mode, out)
+	errno = e.change(ctx, []string{e.child(name)}, func() syscall.Errno {
+		child, errno = do()
 		return errno
 	})
 	return child, errno
+}
+
+// Mkdir implements [fs.NodeMkdirer].
+func (e *entry) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
+	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
+		return nil, errno
+	}
+	return e.create(ctx, name, func() (*fs.Inode, syscall.Errno) { return e.LoopbackNode.Mkdir(ctx, name, mode, out) })
 }
 
 // Symlink implements [fs.NodeSymlinker].
-func (e *entry) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (
-	child *fs.Inode, errno syscall.Errno,
-) {
+func (e *entry) Symlink(ctx context.Context, to, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	if errno := e.disk.refusal.strikes(noFile, node.DiskFull, node.FullOnce); errno != 0 {
 		return nil, errno
 	}
-	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
-		child, errno = e.LoopbackNode.Symlink(ctx, target, name, out)
-		return errno
-	})
-	return child, errno
+	return e.create(ctx, name, func() (*fs.Inode, syscall.Errno) { return e.LoopbackNode.Symlink(ctx, to, name, out) })
 }
 
 // Link implements [fs.NodeLinker].
-func (e *entry) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (
-	child *fs.Inode, errno syscall.Errno,
+func (e *entry) Link(ctx context.Context, to fs.InodeEmbedder, name string, out *fuse.EntryOut) (
+	*fs.Inode, syscall.Errno,
 ) {
-	errno = e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
-		child, errno = e.LoopbackNode.Link(ctx, target, name, out)
-		return errno
-	})
-	return child, errno
+	return e.create(ctx, name, func() (*fs.Inode, syscall.Errno) { return e.LoopbackNode.Link(ctx, to, name, out) })
 }
 
 // Unlink implements [fs.NodeUnlinker].
 func (e *entry) Unlink(ctx context.Context, name string) syscall.Errno {
-	return e.disk.names.Load().change(ctx, e.path(), []string{name}, func() syscall.Errno {
-		return e.LoopbackNode.Unlink(ctx, name)
-	})
+	return e.change(ctx, []string{e.child(name)}, func() syscall.Errno { return e.LoopbackNode.Unlink(ctx, name) })
 }
 
 // Rmdir implements [fs.NodeRmdirer].
 func (e *entry) Rmdir(ctx context.Context, name string) syscall.Errno {
-	if err := e.disk.names.Load().sync(filepath.Join(e.path(), name)); err != nil { // its entries go with it
+	if err := e.disk.names.Load().syncDir(filepath.Join(e.path(), name), true); err != nil { // its entries go with it
 		return fs.ToErrno(err)
 	}
 	return e.LoopbackNode.Rmdir(ctx, name)
@@ -355,18 +443,9 @@ func (e *entry) Rename(
 	ctx context.Context, name string, parent fs.InodeEmbedder, newName string, flags uint32,
 ) syscall.Errno {
 	do := func() syscall.Errno { return e.LoopbackNode.Rename(ctx, name, parent, newName, flags) }
-	to, ok := parent.(*entry)
-	if ok {
-		e.disk.replacing(filepath.Join(e.path(), name), filepath.Join(to.path(), newName))
-	}
-	if !ok || to.path() == e.path() {
-		return e.disk.names.Load().change(ctx, e.path(), []string{name, newName}, do)
-	}
-	errno := do()
-	if errno == 0 {
-		errno = fs.ToErrno(e.disk.names.Load().sync(e.path(), to.path()))
-	}
-	return errno
+	to := parent.(*entry) // WrapChild has made it
+	e.disk.replacing(filepath.Join(e.path(), name), filepath.Join(to.path(), newName))
+	return e.change(ctx, []string{e.child(name), to.child(newName)}, do)
 }
 
 // replacing is called before a rename. If that replaces a file, ext4 writes the new file's data with the next commit of

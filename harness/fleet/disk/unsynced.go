@@ -56,6 +56,8 @@ type unsynced struct {
 	failed *image
 	// inFlight says that a sync was writing the changes when its process was killed.
 	inFlight bool
+	// reshaped is the time of the last change that gave the file another size or new blocks.
+	reshaped time.Time
 }
 
 // change is a write, or a change of the file's size.
@@ -110,6 +112,9 @@ func (u *unsynced) add(f io.ReaderAt, c change, until int64, now time.Time) erro
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read the old content: %w", err)
+	}
+	if c.length == 0 || length < c.length || len(bytes.TrimLeft(c.old, "\x00")) == 0 { // zeros may be a hole
+		u.reshaped = now
 	}
 	u.changes, u.kept = append(u.changes, c), u.kept+len(c.old)
 	u.age(now)
@@ -169,6 +174,19 @@ func (u *unsynced) syncLast(data []byte, now time.Time) {
 		u.changes[i].durable = u.changes[i].length == 0
 	}
 	u.age(now)
+}
+
+// keepSome makes the changes durable for which survives reports true. [unsynced.lose] finds their data. A change that
+// reaches beyond an earlier truncation needs that too, or old data would show through.
+func (u *unsynced) keepSome(survives func() bool) {
+	reach := int64(0)
+	for i, c := range slices.Backward(u.changes) {
+		needed := c.length == 0 && c.at < reach
+		if c.durable || needed || survives() {
+			u.changes[i].durable = true
+			reach = max(reach, c.at+c.length)
+		}
+	}
 }
 
 // settle notes that a change has become durable.
@@ -253,7 +271,15 @@ func (u *unsynced) lose(f storage, arrived func() bool) (pages int, err error) {
 	pages = len(lost)
 	// Step 2: undo all changes. The newest goes first, so that each finds the file as it left it. Restoring the size
 	// removes appended bytes, and brings back the zeros that a resize did not log.
-	for _, c := range slices.Backward(u.changes) {
+	for i, c := range slices.Backward(u.changes) {
+		if c.durable && c.length > 0 && c.data == nil { // it was written back, in whole pages
+			from := c.at / pageSize * pageSize
+			to := (c.at + c.length + pageSize - 1) / pageSize * pageSize
+			u.changes[i].at = from
+			if u.changes[i].data, err = io.ReadAll(io.NewSectionReader(f, from, to-from)); err != nil {
+				return 0, err
+			}
+		}
 		if _, err := f.WriteAt(c.old, c.at); err != nil {
 			return 0, err
 		}

@@ -251,3 +251,33 @@ func TestSynchronousWrites(t *testing.T) {
 		require.True(t, bytes.Equal(disk.data, m.data), "round %d", round)
 	}
 }
+
+// The kernel writes whole pages, so a small write cannot survive without the earlier ones of its page.
+func TestSurvivingWritesAreWholePages(t *testing.T) {
+	for name, c := range map[string]struct {
+		survive []bool // the newest change first
+		want    string
+	}{
+		"none":                 {[]bool{false, false, false}, "old content"},
+		"the truncation":       {[]bool{false, false, true}, ""},
+		"the first write":      {[]bool{false, true}, "ab"},
+		"only the later write": {[]bool{true, false}, "abcd"},
+	} {
+		m, u, now := &memory{data: []byte("old content")}, &unsynced{}, time.Now()
+		require.NoError(t, u.resize(m, int64(len(m.data)), 0, now))
+		require.NoError(t, m.Truncate(0))
+		for _, text := range []string{"ab", "cd"} {
+			size := int64(len(m.data))
+			require.NoError(t, u.write(m, size, size, 2, now))
+			m.data = append(m.data, text...)
+		}
+		asked := 0
+		u.keepSome(func() bool {
+			asked++
+			return c.survive[asked-1]
+		})
+		_, err := u.lose(m, none)
+		require.NoError(t, err)
+		require.Equal(t, c.want, string(m.data), name)
+	}
+}
