@@ -21,6 +21,8 @@ const (
 	tornVariant = "torn"
 	// midSyncVariant waits for a sync, and keeps some sectors of its data. It is chosen only by name, and by a search.
 	midSyncVariant = "mid-sync"
+	// metadataVariant also loses the changes of directories that ext4, XFS or btrfs loses. It is chosen only by name.
+	metadataVariant = "metadata"
 )
 
 var powerVariants = []string{lostVariant, tornVariant}
@@ -29,7 +31,7 @@ var powerVariants = []string{lostVariant, tornVariant}
 // forgotten it after the restart.
 var power = newFamily(Family{
 	About:  "simulate a power failure: kill nodes and drop all or some of their unsynced writes",
-	Shapes: []string{lostVariant, tornVariant, midSyncVariant},
+	Shapes: []string{lostVariant, tornVariant, midSyncVariant, metadataVariant},
 	Aims:   anyNodes,
 	// The impact does not include the disk, which keeps everything that was synced.
 	Deeds: fault.ActionKinds{"lose-power": nodeAction(fault.ActionKind{
@@ -60,7 +62,7 @@ func losePower(ctx context.Context, in *fault.Injection, nodes []string, s outag
 			in.CameTo("the power failed before any sync had a record in several sectors")
 		}
 	}
-	return loseUnsynced(in, nodes, s.Torn)
+	return loseUnsynced(in, nodes, s.powerSettings)
 }
 
 type outageSettings struct {
@@ -93,9 +95,13 @@ func killInSync(ctx context.Context, n node.Node, caught *atomic.Int64) error {
 	return n.Kill(ctx)
 }
 
-// loseUnsynced discards the unsynced writes of killed nodes. If tearSeed is not 0, a random subset of the pages
-// survives, which the seed determines.
-func loseUnsynced(in *fault.Injection, nodes []string, tearSeed uint64) (err error) {
+// loseUnsynced discards the unsynced writes of killed nodes.
+func loseUnsynced(in *fault.Injection, nodes []string, s powerSettings) (err error) {
+	if s.Metadata != 0 {
+		if err := loseMetadata(in, nodes, s.Metadata); err != nil {
+			return err
+		}
+	}
 	lost := make(map[string]node.DiskLoss)
 	for i, n := range nodes {
 		node, ok := in.Node(n).(node.FaultyDisk)
@@ -103,8 +109,8 @@ func loseUnsynced(in *fault.Injection, nodes []string, tearSeed uint64) (err err
 			return errNoDisk
 		}
 		var r *rand.Rand
-		if tearSeed != 0 {
-			r = rand.New(rand.NewPCG(tearSeed, uint64(i)))
+		if s.Torn != 0 {
+			r = rand.New(rand.NewPCG(s.Torn, uint64(i)))
 		}
 		if lost[n], err = node.LoseUnsynced(r); err != nil {
 			return err
@@ -117,10 +123,15 @@ func loseUnsynced(in *fault.Injection, nodes []string, tearSeed uint64) (err err
 type powerSettings struct {
 	// Torn seeds the choice of the unsynced pages that survive. With 0, none does.
 	Torn uint64 `json:"torn,omitempty"`
+	// Metadata seeds the choice of the unsynced changes that survive. With 0, directories lose nothing.
+	Metadata uint64 `json:"metadata,omitempty"`
 }
 
 func randomPower(r *rand.Rand, variant string) (s powerSettings) {
-	if variant != lostVariant {
+	switch variant {
+	case metadataVariant:
+		s.Metadata = 1 + uint64(r.Uint32())
+	case tornVariant, midSyncVariant:
 		s.Torn = 1 + uint64(r.Uint32())
 	}
 	return s

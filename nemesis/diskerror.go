@@ -82,7 +82,7 @@ func failDisks(ctx context.Context, in *fault.Injection, nodes []string, s diskE
 	}
 	slices.Sort(failed)
 	in.Saw("disk_failed", failed)
-	return loseUnsynced(in, nodes, 0)
+	return loseUnsynced(in, nodes, powerSettings{})
 }
 
 type diskErrorSettings struct {

@@ -77,7 +77,7 @@ var failpoints = newFamily(Family{
 // separate family because, unlike the other failpoint faults, it needs simulated disks.
 var failpointPower = newFamily(Family{
 	About:  "simulate a power failure at a failpoint in the server's code",
-	Shapes: powerVariants,
+	Shapes: []string{lostVariant, tornVariant, metadataVariant},
 	Detail: checkPoint,
 	Aims:   anyNodes,
 	Deeds: fault.ActionKinds{"lose-power-at": nodeAction(fault.ActionKind{
@@ -90,7 +90,7 @@ var failpointPower = newFamily(Family{
 		if err := crashAt(ctx, in, nodes, s.pointSettings); err != nil {
 			return err
 		}
-		return loseUnsynced(in, nodes, s.Torn)
+		return loseUnsynced(in, nodes, s.powerSettings)
 	})},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")

@@ -11,8 +11,8 @@ import (
 )
 
 // lostNames is a power failure that also undoes unsynced creations, renames and removals of files. POSIX requires a
-// sync of the directory to make those durable, but common file systems are more forgiving and servers rely on that
-// (Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014). The family is therefore unsafe.
+// sync of the directory to make those durable, but ext4, XFS and btrfs all keep the name of a synced file, and servers
+// rely on that (Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014). The family is therefore unsafe.
 var lostNames = nodeFamily("lost-names", Family{
 	About:  "simulate a power failure that also drops unsynced directory entries; expected to break safety",
 	Aims:   anyNodes,
@@ -34,5 +34,28 @@ func loseNames(ctx context.Context, in *fault.Injection, nodes []string, _ noSet
 		}
 	}
 	in.Saw("names_lost", lost)
+	return nil
+}
+
+// loseMetadata undoes the changes of directories that a real file system can lose, and records the first few paths.
+func loseMetadata(in *fault.Injection, nodes []string, seed uint64) error {
+	const mostPaths = 8
+	counts, named := map[string]int{}, map[string][]string{}
+	for i, n := range nodes {
+		disk, ok := in.Node(n).(interface {
+			LoseMetadata(seed uint64) (paths []string, err error)
+		})
+		if !ok {
+			return unsupported("lose changes of directories")
+		}
+		paths, err := disk.LoseMetadata(seed + uint64(i))
+		if err != nil {
+			return fmt.Errorf("drop the directory entries of %s: %w", n, err)
+		}
+		counts[n] = len(paths)
+		named[n] = paths[:min(len(paths), mostPaths)]
+	}
+	in.Saw("names_lost", counts)
+	in.Saw("paths_lost", named)
 	return nil
 }

@@ -132,6 +132,18 @@ func (s *Service) LoseNames(_ None, lost *int) error {
 	})
 }
 
+// LoseMetadata calls [nodehost.Node.LoseMetadata].
+func (n *Node) LoseMetadata(seed uint64) ([]string, error) {
+	return callNode[[]string](n, "Node.LoseMetadata", seed)
+}
+
+func (s *Service) LoseMetadata(seed uint64, paths *[]string) error {
+	return s.with(func(n *nodehost.Node) (err error) {
+		*paths, err = n.LoseMetadata(seed)
+		return err
+	})
+}
+
 // SlowSyncs implements [node.FaultyDisk].
 func (n *Node) SlowSyncs(by time.Duration) <-chan struct{} { return setDiskFault(n, slowSyncs, by) }
 

@@ -107,6 +107,13 @@ func TestAllOutputArrivesBeforeTheExit(t *testing.T) {
 	}
 }
 
+func TestMetadataIsLostOnlyOnADiskThatCanFail(t *testing.T) {
+	n := newShellNode(t)
+	n.run(node.Spec{}, "true")
+	_, err := n.LoseMetadata(1)
+	require.ErrorContains(t, err, "its disk cannot fail")
+}
+
 func TestAFailedStartCanBeRepeated(t *testing.T) {
 	n := newShellNode(t)
 	s := node.Spec{Prepare: [][]string{{"sh", "-c", "test -e tried && echo prepared || { touch tried; false; }"}}}

@@ -17,6 +17,7 @@ type faultyDisk interface {
 	KeepNames(from time.Time) error
 	LoseUnsynced(torn *rand.Rand) (node.DiskLoss, error)
 	LoseNames() (int, error)
+	LoseMetadata(survives func() bool) ([]string, error)
 	SlowSyncs(by time.Duration) <-chan struct{}
 	Fail(how node.DiskError) <-chan struct{}
 	Close() error
@@ -40,7 +41,7 @@ func (n *Node) openDisk() error {
 const settled = 5 * time.Second
 
 func (n *Node) keepNames() error {
-	if n.disk == nil || !n.can(capability.NodeFileNames) {
+	if n.disk == nil {
 		return nil
 	}
 	return n.disk.KeepNames(time.Now().Add(settled))
@@ -67,6 +68,17 @@ func (n *Node) LoseNames() (lost int, err error) {
 		lost, err = n.disk.LoseNames()
 	}
 	return lost, err
+}
+
+// LoseMetadata begins a power failure that also loses changes of directories, and returns the affected paths.
+// [Node.LoseUnsynced] completes it. Half of the seeds lose all that can be lost.
+func (n *Node) LoseMetadata(seed uint64) (paths []string, err error) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	share := r.Float64() - 0.5
+	if err = n.powerless(); err == nil {
+		paths, err = n.disk.LoseMetadata(func() bool { return r.Float64() < share })
+	}
+	return paths, err
 }
 
 // powerless returns an error unless the node is down and has a disk that can fail.
