@@ -62,10 +62,10 @@ type former struct {
 
 // renaming is a call that creates, renames or removes a file or directory.
 type renaming struct {
-	entries []former // of a rename: the source, and then the destination
-	file    identity
-	when    time.Time
-	arrival *renaming // the other half of a rename between directories, which this one needs
+	entries    []former // of a rename: the source, and then the destination
+	file       identity
+	when       time.Time
+	arrival    *renaming // the other half of a rename between directories, which this one needs
 	creates    bool
 	beforeMove bool // it is, or precedes, a rename into or out of its directory
 	logged     bool // btrfs has added it to its log
@@ -150,7 +150,7 @@ func (e *entry) change(ctx context.Context, paths []string, do func() syscall.Er
 	is, directory, err := to.in.lookup(to.name)
 	c.file = cmp.Or(is, from.was)
 	c.creates = from.was == identity{}
-	c.logged = !c.creates && !cmp.Or(n.logged[c.file], n.logged[from.in.id]).IsZero()
+	c.logged = !c.creates && !cmp.Or(n.logged[is], n.logged[from.in.id]).IsZero() // a removal needs its directory
 	if from.in != to.in {
 		for _, earlier := range n.changes {
 			earlier.synced = earlier.synced || directory // otherwise, the undo could put a directory inside itself
