@@ -115,6 +115,7 @@ func (d *Disk) refusePolls() error {
 // LoseUnsynced simulates a power failure, which discards unsynced writes. If torn is not nil, a random subset of their
 // pages survives. No process may have files open.
 func (d *Disk) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
+	d.names.Load().outlivePowerFailure()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	share := 0.0

@@ -182,7 +182,16 @@ func TestMetadataIsLost(t *testing.T) {
 	sh(`mkdir outer; mv a b; mv snap outer`)
 	require.Empty(t, lose(), "so is the move of a directory")
 
-	sh(`rm b`)
+	sh(`mv b c; ! rmdir outer`)
+	require.Equal(t, []string{"b", "c"}, lose(), "a removal that fails makes nothing durable")
+	sh(`mkdir gone; exec 3<gone; rmdir gone; sync /dev/fd/3`)
+
+	sh(`mv b c`)
+	_, err := d.LoseUnsynced(nil)
+	require.NoError(t, err)
+	require.Empty(t, lose(), "what has survived one power failure is on the disk")
+
+	sh(`rm c`)
 	require.NoError(t, d.KeepNames(time.Time{}))
 	require.Empty(t, lose(), "no file comes back to a wiped disk")
 	sh(`touch before; sync before`)

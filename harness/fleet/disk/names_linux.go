@@ -89,12 +89,21 @@ func (d *Disk) KeepNames(from time.Time) error {
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil { // a killed process leaves it behind
 		return err
 	}
+	if !allowsLinks(dir) { // only the faults that lose names must fail, and not the server's own calls
+		return os.RemoveAll(dir)
+	}
 	keep, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
 	d.names.Store(&names{keep: keep, from: from, folders: map[identity]*folder{}, logged: map[identity]time.Time{}})
 	return nil
+}
+
+// allowsLinks reports whether files in a directory can have hard links. It leaves its trial files there.
+func allowsLinks(dir string) bool {
+	trial := filepath.Join(dir, "trial")
+	return os.WriteFile(trial, nil, 0o600) == nil && os.Link(trial, trial+"-link") == nil
 }
 
 // LoseNames undoes the unsynced changes of directories: new files lose their names, and others get theirs back. It
@@ -260,6 +269,18 @@ func (n *names) commit(id identity, reshaped time.Time, covers func(*renaming) b
 	}
 }
 
+// outlivePowerFailure notes that the changes so far are on the disk, because a power failure has left them there.
+func (n *names) outlivePowerFailure() {
+	if n == nil {
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, c := range n.changes {
+		c.synced = true
+	}
+}
+
 // age makes the changes durable that the journal would have committed by now.
 func (n *names) age() error {
 	maps.DeleteFunc(n.logged, func(_ identity, at time.Time) bool { return time.Since(at) > writtenBack })
@@ -296,7 +317,7 @@ func (n *names) settle(durable func(*renaming) bool) (err error) {
 // lose undoes all changes but the durable ones, the last first. It returns the sorted paths of the affected entries.
 func (n *names) lose(durable func(*renaming) bool) (paths []string, err error) {
 	if n == nil {
-		return nil, errors.New("the disk does not track changes of directories")
+		return nil, errors.New("the disk does not track changes of directories, which needs hard links")
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -370,7 +391,11 @@ func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno {
 	if errno := l.dir.disk.refusal.strikes(noFile, node.SyncFails, node.OneSyncFails); errno != 0 {
 		return errno
 	}
-	return fs.ToErrno(l.dir.disk.names.Load().syncDir(l.dir.path(), false))
+	err := l.dir.disk.names.Load().syncDir(l.dir.path(), false)
+	if errors.Is(err, os.ErrNotExist) { // a directory that was removed can still be synced
+		return 0
+	}
+	return fs.ToErrno(err)
 }
 
 // OpendirHandle implements [fs.NodeOpendirHandler].
@@ -432,7 +457,11 @@ func (e *entry) Unlink(ctx context.Context, name string) syscall.Errno {
 
 // Rmdir implements [fs.NodeRmdirer].
 func (e *entry) Rmdir(ctx context.Context, name string) syscall.Errno {
-	if err := e.disk.names.Load().syncDir(filepath.Join(e.path(), name), true); err != nil { // its entries go with it
+	dir := filepath.Join(e.path(), name)
+	if rest, _ := os.ReadDir(dir); len(rest) > 0 { // the removal reports other errors
+		return syscall.ENOTEMPTY
+	}
+	if err := e.disk.names.Load().syncDir(dir, true); err != nil { // its entries go with it
 		return fs.ToErrno(err)
 	}
 	return e.LoopbackNode.Rmdir(ctx, name)
