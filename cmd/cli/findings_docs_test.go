@@ -78,7 +78,7 @@ func TestKnownBugsAreDocumented(t *testing.T) {
 	a := app{Catalogue: Default()}
 	for _, b := range a.targets().KnownBugs() {
 		if !strings.Contains(b.Name(), "#") && len(b.Fixed) == 0 {
-			assert.True(t, strings.Contains(page, "`"+b.Name()+"`"), "the page does not mention %s", b.Name())
+			assert.Contains(t, page, "`"+b.Name()+"`")
 		}
 		if anchor, ok := strings.CutPrefix(b.Link, findingsPage+"#"); ok {
 			assert.Equal(t, b.Name(), ids[anchor], b.Link)

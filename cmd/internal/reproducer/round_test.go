@@ -196,3 +196,16 @@ func TestAFaultBesideAStallWaitsForIt(t *testing.T) {
 	r.steps[0].When = nil
 	require.NotContains(t, strings.Join(scheduleOf(t, r), "\n"), "when", "the stall is gone")
 }
+
+func TestOnlyAnIdentifiedBugNarrowsTheKnownBugs(t *testing.T) {
+	for want, known := range map[string]history.KnownBug{
+		"fail:db#1": {Ref: "db#1", Narrow: true},
+		"fail":      {Ref: "db#1"},
+	} {
+		finding := checking.Finding{Signature: "a/b", Known: &known}
+		results := []checking.Result{{Verdict: checking.Invalid, Findings: []checking.Finding{finding}}}
+		run, err := Of("", &newRecording(t).History, results, "")
+		require.NoError(t, err)
+		require.Equal(t, want, run.Seeded(Flags{"known-bugs": "fail"}).Settings()["known-bugs"])
+	}
+}

@@ -151,7 +151,9 @@ func (r *Run) Seeded(flags Flags) Reproducer {
 	if reports.Expectation(r.Test.Options["expect"]).AllowsViolation() && flags["bug"] == "" {
 		flags = flags.with("known-bugs", cmp.Or(flags["known-bugs"], "fail")) // as the expectation implied
 	}
-	if known := r.finding.Known; known != nil && flags["known-bugs"] == "fail" { // others must not pass for this one
+	// Other bugs must not pass for this one. If it only has the same symptom, the run may need another one's trigger.
+	known := r.finding.Known
+	if known != nil && known.Identifiable() && flags["known-bugs"] == "fail" {
 		flags["known-bugs"] = "fail:" + known.Name()
 	}
 	if input := filepath.Join(r.Dir, ledger.InputFile); exists(input) { // the run may have been moved
