@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // FormerSignatures returns [Summary].Formerly for some results.
@@ -27,16 +28,16 @@ func FormerSignatures(results []checking.Result) (formerly map[string][]string) 
 	return formerly
 }
 
-// Outdated returns a warning for each of some signatures that has matched a finding only as a former signature. The
+// Outdated returns a warning for each of some signatures that has matched a crash only as a former signature. The
 // warning gives the narrower ones.
 func Outdated(signatures []string, formerly map[string][]string) (warnings []string) {
 	for _, old := range signatures {
-		narrower := slices.DeleteFunc(slices.Sorted(maps.Keys(formerly)), func(signature string) bool {
-			return !slices.Contains(formerly[signature], old)
+		narrower := slices.DeleteFunc(slices.Sorted(maps.Keys(formerly)), func(current string) bool {
+			return !slices.Contains(formerly[current], old)
 		})
-		if len(narrower) > 0 {
-			warnings = append(warnings, fmt.Sprintf("%.200q is from an earlier release, and matches other violations "+
-				"too; replace it with %s", old, strings.Join(narrower, " and ")))
+		if len(narrower) > 0 && signature.Retired(old) {
+			warnings = append(warnings, fmt.Sprintf("%.200q is from an earlier release, and matches such a crash in any "+
+				"place; replace it with %s", old, strings.Join(narrower, " and ")))
 		}
 	}
 	return warnings

@@ -25,6 +25,10 @@ func Listed(list []string, signature string) bool {
 	return slices.Contains(list, signature) || IsVariant(signature, anyRace) && slices.Contains(list, anyRace)
 }
 
+// Retired reports whether a former signature is no longer given to any violation. The one exception still names the
+// other violations that it covered.
+func Retired(former string) bool { return former != "watch/broken-watch/events-go-back" }
+
 // IsVariant reports whether a signature is a narrower form of another.
 func IsVariant(signature, of string) bool { return strings.HasPrefix(signature, of+"/") }
 

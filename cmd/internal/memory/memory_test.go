@@ -663,3 +663,16 @@ func TestAFindingIsAcceptedOnlyForItsTargetAndVersions(t *testing.T) {
 		}
 	}
 }
+
+// A former signature that is still in use may be another bug, which this night did not show.
+func TestAFindingWithAFormerSignatureInUseStays(t *testing.T) {
+	const former, narrower = "watch/broken-watch/events-go-back", "watch/broken-watch/event-after-progress"
+	n := newNightly(t)
+	n.night(recordtest.Run{Signatures: []string{former}})
+	result := n.night(recordtest.Run{Signatures: []string{narrower}, Formerly: former})
+	var signatures []string
+	for _, f := range result.Findings {
+		signatures = append(signatures, f.Signature)
+	}
+	require.ElementsMatch(t, []string{former, narrower}, signatures)
+}

@@ -3,6 +3,8 @@ package tracking
 import (
 	"cmp"
 	"slices"
+
+	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // renamed returns copies of the rows of earlier nights under tonight's signatures. found has a row for each of those.
@@ -44,7 +46,9 @@ func (n *Night) heirOf(target string, f Finding, found Rows) (name string) {
 		if slices.ContainsFunc(n.hitsOf(r), func(h Hit) bool { return h.Run.Of == f.Example.ID }) {
 			return heir.Signature
 		}
-		name = cmp.Or(name, heir.Signature)
+		if signature.Retired(f.Signature) { // otherwise it may be another violation, which tonight did not show
+			name = cmp.Or(name, heir.Signature)
+		}
 	}
 	return name
 }
