@@ -32,6 +32,7 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where(culprit), err)
 	}
+	asRecorded := slices.Clone(ops)
 	complete(ops)
 	transactions, aggregates := has(ops, transaction), has(ops, add) || has(ops, broadcast) || has(ops, transfer)
 	keyed := !transactions && independent(ops)
@@ -49,7 +50,7 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 	if aggregates && readsNumber(ops, keyed) {
 		empty = []byte("0") // a counter that does not exist
 	}
-	nilIsValue := deletes(ops, keyed)
+	nilIsValue := deletes(asRecorded, keyed)
 	names := named.names()
 	var last time.Duration
 	unknown := 0 // reads of nil

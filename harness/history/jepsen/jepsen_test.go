@@ -181,6 +181,9 @@ func TestWithDeletesNilIsAValue(t *testing.T) {
 		"unanswered delete": {
 			call("write", "7", "7") + read + "{:process 0 :type :invoke :f :write :value nil}", true,
 		},
+		"unanswered, and values only in completions": {
+			call("write", "nil", "7") + read + "{:process 0 :type :invoke :f :write :value nil}", false,
+		},
 		"only invoked with it":  {call("write", "7", "nil") + read, false},
 		"only completed with 7": {call("write", "nil", "7") + read, false},
 		"a pair as the value":   {call("write", "[2 nil]", "[2 nil]") + read, false},
