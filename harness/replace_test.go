@@ -394,6 +394,8 @@ func TestAReplayedRemovalIsNoEvidence(t *testing.T) {
 	}
 }
 
+func (*relay) ReplaysChanges() bool { return true }
+
 // promising is a relay whose members all vote.
 type promising struct{ *relay }
 

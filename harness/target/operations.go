@@ -35,6 +35,8 @@ type RequestRelay interface {
 	// MembersAfter returns how many members a process counts after a line of its log, given the number before, which
 	// is 0 at its start. It returns false for a line about something else. A decrease is the evidence of a removal.
 	MembersAfter(line []byte, before int) (after int, ok bool)
+	// ReplaysChanges reports whether a process logs old changes again when it replays its log.
+	ReplaysChanges() bool
 }
 
 // PromotionDelayer is a target whose settings make a new or returning member wait for its vote. Each limit on that wait

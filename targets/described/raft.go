@@ -129,6 +129,9 @@ func (t *Target) MembersAfter(line []byte, before int) (after int, ok bool) {
 	return t.description.logs().MembersAfter(line, before)
 }
 
+// ReplaysChanges implements [target.RequestRelay].
+func (t *Target) ReplaysChanges() bool { return t.description.logs() == libraries.EtcdRaftLogs }
+
 // Traits implements [target.TraitReporter] with what sunder has concluded from the file.
 func (t *Target) Traits() map[history.Trait]bool {
 	d := &t.description

@@ -131,6 +131,7 @@ func (r idleRemover) Launch(ctx context.Context, spec node.Spec, output io.Write
 	return r.Fake.Launch(ctx, spec, output)
 }
 
+func (idleRemover) ReplaysChanges() bool                                       { return false }
 func (idleRemover) MembersAfter(_ []byte, before int) (int, bool)              { return before + 1, true }
 func (idleRemover) RemoveMember(context.Context, node.Node, node.Member) error { return nil }
 func (idleRemover) AddMember(context.Context, node.Node, node.Member) error    { return nil }

@@ -44,9 +44,11 @@ func (r *reconfigurer) removedBefore() bool {
 // removalLogged reports whether a member has logged a removal. A process that replays its log shows each old one again,
 // and then the addition after it. If there are old ones, the process must therefore have had time to log an addition.
 func (r *reconfigurer) removalLogged() bool {
+	relay, ok := r.nodes.Target.(target.RequestRelay)
+	mayBeOld := ok && relay.ReplaysChanges() && r.removedBefore()
 	return r.anyNode(func(n nodeState) bool {
 		lasted := !n.heldDown() && !n.exited && time.Since(n.loggedRemoval) >= logDelay
-		return !n.loggedRemoval.IsZero() && (lasted || !r.removedBefore())
+		return !n.loggedRemoval.IsZero() && (lasted || !mayBeOld)
 	})
 }
 

@@ -45,7 +45,7 @@ func (c *Cluster) ResumeReplacement(ctx context.Context) (node string, err error
 		}
 		return nil
 	})
-	if !errors.As(err, &notAgreed{}) {
+	if !errors.As(err, &notAgreed{}) || errors.Is(err, errRemovalUnseen) {
 		return "", nil
 	}
 	return node, err
