@@ -3,7 +3,8 @@ package checkutil
 import "github.com/sunder-dev/sunder/harness/history"
 
 // RaftGroupOf returns a function that names a node's Raft group. Unless the target states that it has one group, two
-// nodes are in the same group only if a chain of messages and elections connects them, at any time.
+// nodes are in the same group only if a chain of messages connects them, at any time. If no messages were recorded,
+// elections take their place.
 func RaftGroupOf(notes *history.Notes) func(node string) string {
 	allVote := len(notes.Taps) > 0 && notes.Taps[0].What.AllVote
 	if allVote || notes.Test == nil || notes.Test.MajorityServes {
@@ -24,6 +25,9 @@ func RaftGroupOf(notes *history.Notes) func(node string) string {
 	}
 	for _, m := range notes.Messages {
 		connect(m.Node, m.What.To)
+	}
+	if len(notes.Messages) > 0 {
+		return root
 	}
 
 	// The leader in a status may have been filled in from another group, unless no other node can have begun the term.
