@@ -29,9 +29,13 @@ func (r *run) outcome(kind history.Kind, v history.FaultEvent) *run {
 	return r
 }
 
-func (r *run) replace(node string, at int, onlyAcknowledged bool) *run {
-	evidence := json.RawMessage(`{"replaced":["` + node + `"],"removal":"agreed to"}`)
-	return r.ends("replace", node, at).outcome(history.OK, history.FaultEvent{Evidence: evidence, Acknowledged: onlyAcknowledged})
+func (r *run) replace(node string, at int, inDoubt bool) *run {
+	removal := "agreed to"
+	if inDoubt {
+		removal = "indeterminate: timeout"
+	}
+	evidence := json.RawMessage(`{"replaced":["` + node + `"],"removal":"` + removal + `"}`)
+	return r.ends("replace", node, at).outcome(history.OK, history.FaultEvent{Evidence: evidence, Acknowledged: inDoubt})
 }
 
 func (r *run) sent(at int, from string, what history.MessageType, to string) *run {
@@ -149,10 +153,10 @@ func TestAMemberThatDoesNotRecover(t *testing.T) {
 		"seldom":             {warns("n2", 2, "WARN: no entry 7"), n2, "No recovery", "logged"},
 		"two replacements": {
 			r().replace("n2", 1000, false).replace("n3", 3000, false), n2,
-			"n2 was killed for a replacement at 1.000 s and started as a new member by 1.100 s.\n" +
+			"n2 was killed for a replacement at 1.000 s and got an empty disk by 1.100 s.\n" +
 				"    n3 was killed for a replacement at 3.000 s", "synced",
 		},
-		"a removal that was not seen": {r().replace("n2", 1000, true), n2, "replacement at 1.000 s and started again", "new member"},
+		"a removal that was not seen": {r().replace("n2", 1000, true), n2, "replacement at 1.000 s.", "empty disk"},
 		"a later replacement":         {r().replace("n3", 8500, false), n2, "No recovery", "replacement"},
 		"an erased disk":              {r().ends("amnesia", "n2", 1000), n2, "lost synced data", "replacement"},
 	} {

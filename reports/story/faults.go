@@ -14,14 +14,15 @@ import (
 // FaultSentence describes a fault: its effect, its nodes and its duration.
 func FaultSentence(f history.Fault) string {
 	if ended := ending(f); ended != "" {
-		if f.Healed == history.Never {
+		replaced, removed := replacement(f)
+		if f.Healed == history.Never || replaced && !removed { // the heal of a replacement may leave it unfinished
 			return fmt.Sprintf("%s at %s.", ended, prose.Seconds(f.Since()))
 		}
-		how := "again"
-		if replaces(f) && !f.Acknowledged { // without an observed removal, the member may keep its disk
-			how = "as a new member"
+		then := "started again"
+		if removed {
+			then = "got an empty disk"
 		}
-		return fmt.Sprintf("%s at %s and started %s by %s.", ended, prose.Seconds(f.Since()), how, prose.Seconds(f.Healed))
+		return fmt.Sprintf("%s at %s and %s by %s.", ended, prose.Seconds(f.Since()), then, prose.Seconds(f.Healed))
 	}
 	if len(f.Took.Upgraded) > 0 {
 		return fmt.Sprintf("%s restarted with the version of the upgrade at %s.",
@@ -59,10 +60,20 @@ func ending(f history.Fault) string {
 
 // replaces reports whether a fault was seen to kill a member in order to replace it.
 func replaces(f history.Fault) bool {
+	replaced, _ := replacement(f)
+	return replaced
+}
+
+// replacement is like replaces, and also reports whether the cluster agreed to the member's removal.
+func replacement(f history.Fault) (replaced, removed bool) {
 	var seen struct {
 		Replaced []string `json:"replaced"`
+		Removal  string   `json:"removal"`
 	}
-	return json.Unmarshal(f.Evidence, &seen) == nil && len(seen.Replaced) > 0
+	if json.Unmarshal(f.Evidence, &seen) != nil {
+		return false, false
+	}
+	return len(seen.Replaced) > 0, seen.Removal == "agreed to"
 }
 
 // diskFailed reports whether a disk error was observed on every node whose process the fault ended.
