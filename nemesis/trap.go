@@ -260,8 +260,8 @@ func rareFirst(r *rand.Rand, points []failpoint.Point) map[string]time.Duration 
 	return after
 }
 
-// beforeSyncs returns the failpoints before the syncs of the server's own module. If it leaves syncs to a storage engine,
-// the result has those of the engine.
+// beforeSyncs returns the failpoints before the syncs of the server's own module. If it leaves syncs to a storage
+// engine, the result has those of the engine.
 func beforeSyncs(points []failpoint.Point) []string {
 	var own, all []string
 	for _, p := range points {

@@ -139,7 +139,6 @@ func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
 		}
 	}
 	tried["defragment"]["point"]["election"] = 3
-	c.Families = maps.Clone(c.Families) // other tests share them
 	freeze := c.Families["freeze"]
 	freeze.Tried = tried
 	c.Families["freeze"] = freeze

@@ -16,7 +16,7 @@ func promising(n int) fault.View {
 }
 
 func TestEveryScenarioEndsWithAProbeOfAll(t *testing.T) {
-	for _, c := range candidates(promising(3), false) {
+	for _, c := range candidates(Catalogue{}, promising(3)) {
 		_, probes := performProbing(t, c.scenario, 1, promising(3), true)
 		require.Equal(t, promising(3).Nodes, probes[len(probes)-1])
 		_, probes = performProbing(t, c.scenario, 1, ledByN1(3), true)
@@ -26,7 +26,7 @@ func TestEveryScenarioEndsWithAProbeOfAll(t *testing.T) {
 
 func TestAScenarioThatIsCutShortProbesAMajority(t *testing.T) {
 	for n := minNodes; n <= 7; n++ {
-		all := slices.Concat(candidates(promising(n), false), serverCandidates(builtIn(), promising(n)))
+		all := slices.Concat(candidates(Catalogue{}, promising(n)), serverCandidates(builtIn(), promising(n)))
 		sizes := map[int]int{}
 		for _, c := range append(all, candidate{scenario: splitVote}) {
 			for seed := range uint64(10) {

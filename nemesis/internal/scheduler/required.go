@@ -12,7 +12,7 @@ import (
 
 // requiredFailovers are the scenarios that a run plays whatever its seed: those of [fault.View].Failovers, and then the
 // partition of a follower, which shows stale reads that no fault on the leader does. The replacement of a member may
-// come last. They interrupt an episode, but wait for the end of a scenario or of a forced snapshot unless time is
+// come first. They interrupt an episode, but wait for the end of a scenario or of a forced snapshot unless time is
 // getting short.
 type requiredFailovers struct {
 	planned bool
@@ -43,15 +43,15 @@ func (q *requiredFailovers) plan(r *rand.Rand, v fault.View, replaces bool) {
 	q.planned = true
 
 	latest := max(1, min(latestDue, v.Left-timeFor(len(v.Failovers), v)/2))
+	if replaces { // it is short, and later restarts then begin from the changed members
+		q.pending = append(q.pending, requiredFailover{replace, replaced, latest / 4})
+	}
 	actions := map[history.FailureKind]action{history.LeaderPartition: isolate, history.LeaderCrash: kill}
 	for _, kind := range random.Shuffled(r, v.Failovers) {
 		q.pending = append(q.pending, requiredFailover{actions[kind], leader, time.Duration(r.Int64N(int64(latest)))})
 	}
 	if slices.Contains(v.Failovers, history.LeaderPartition) {
 		q.pending = append(q.pending, requiredFailover{isolate, follower, latest})
-	}
-	if replaces {
-		q.pending = append(q.pending, requiredFailover{replace, replaced, latest / 2})
 	}
 }
 
@@ -79,7 +79,8 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 	case leader:
 		return q.failover
 	case replaced:
-		return q.replacement
+		q.settled = true // it fails only if another is unfinished or the removal has no effect, which no retry cures
+		return replacement
 	}
 	return func(r *rand.Rand) []step {
 		steps := []step{
@@ -93,9 +94,9 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 	}
 }
 
-// replacement replaces any one member. The others commit a write without it.
-func (q *requiredFailovers) replacement(*rand.Rand) []step {
-	return []step{assignOne(replaced), begin(replace, replaced), awaitEffect, q.settle, awaitWrite}
+// replacement replaces a follower, because the leader may be the only voter. The others commit a write without it.
+func replacement(*rand.Rand) []step {
+	return []step{assignOne(replaced, leader), begin(replace, replaced), awaitEffect, awaitWrite}
 }
 
 // settle abandons the attempt if its fault had no effect.

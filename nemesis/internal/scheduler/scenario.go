@@ -37,15 +37,14 @@ type candidate struct {
 }
 
 // candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time.
-func candidates(v fault.View, failpoints bool) []candidate {
+func candidates(c Catalogue, v fault.View) []candidate {
 	restartsWeight, blackoutsWeight := 1.0, 1.0
 	switch {
-	case !failpoints:
-	case slices.Contains(v.Can, capability.Defragment):
+	case c.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment):
 		// A store on disk has hundreds of failpoints, and each is a different crash.
 		restartsWeight, blackoutsWeight = 3, 8
-	case v.Adapt && !tapped(v):
-		// Nothing checks that such a service syncs before it sends. Only a crash between the two shows that.
+	case c.supports(v, "failpoint-power") && v.Adapt && !tapped(v):
+		// Nothing checks that such a service syncs before it sends. Only a power failure between the two shows that.
 		restartsWeight, blackoutsWeight = 50, 15
 	}
 	parts := []candidate{

@@ -18,7 +18,7 @@ import (
 // Every variant of every scenario makes valid faults, terminates and heals them all, whether or not the cluster elects
 // a leader.
 func TestScenarios(t *testing.T) {
-	for _, p := range candidates(fault.View{Lease: time.Second, LogKept: 100, Can: []capability.Name{capability.MVCC}}, false) {
+	for _, p := range candidates(Catalogue{}, fault.View{Lease: time.Second, LogKept: 100, Can: []capability.Name{capability.MVCC}}) {
 		for n := minNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
@@ -47,7 +47,7 @@ func TestDelayedRepliesOutlastLeaderMessages(t *testing.T) {
 
 func TestNoLeaderIsLateWhereDelaysAreTooShort(t *testing.T) {
 	with := func(election time.Duration) []candidate {
-		return candidates(fault.View{Timing: &history.Timing{Election: election}}, false)
+		return candidates(Catalogue{}, fault.View{Timing: &history.Timing{Election: election}})
 	}
 	require.Len(t, with(maxDelay), len(with(maxDelay/2))-1)
 }

@@ -82,8 +82,14 @@ func act(t *testing.T, spec string, seed uint64, can []capability.Name, check fu
 // Parse is nemesis.Default().Parse. The external test package sets it, because importing it here would be a cycle.
 var Parse func(spec string, hold, rest time.Duration) ([]fault.Stream, error)
 
-// builtIn returns the catalogue of the built-in faults.
-var builtIn = sync.OnceValue(func() Catalogue {
+// builtIn returns the catalogue of the built-in faults. The caller may change its families.
+func builtIn() Catalogue {
+	c := parsedCatalogue()
+	c.Families = maps.Clone(c.Families)
+	return c
+}
+
+var parsedCatalogue = sync.OnceValue(func() Catalogue {
 	streams, _ := Parse("swarm", 0, 0)
 	return streams[0].Direct().(*adaptive).Catalogue
 })

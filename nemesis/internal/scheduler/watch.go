@@ -158,7 +158,7 @@ func shuffle(r *rand.Rand, v fault.View, all []candidate) {
 
 // commonCandidates returns the scenarios of a default run.
 func (w *watch) commonCandidates(v fault.View) []candidate {
-	parts := append(candidates(v, w.swarm.supports(v, "failpoint")), serverCandidates(w.swarm.Catalogue, v)...)
+	parts := append(candidates(w.swarm.Catalogue, v), serverCandidates(w.swarm.Catalogue, v)...)
 	parts = append(parts, restoredCandidates(w.swarm.Catalogue, v)...)
 	if !w.search {
 		parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)

@@ -53,7 +53,7 @@ func TestAnyScenarioMayComeFirst(t *testing.T) {
 			}
 		}
 	}
-	require.Len(t, first, len(candidates(fault.View{}, true))+len(serverCandidates(builtIn(), ledByN1(3))))
+	require.Len(t, first, len(candidates(Catalogue{}, fault.View{}))+len(serverCandidates(builtIn(), ledByN1(3))))
 }
 
 func TestScenariosWithoutALeader(t *testing.T) {
@@ -112,4 +112,29 @@ func TestSomeRunsOfASearchPlayOnlyRareScenarios(t *testing.T) {
 	rare := len(rareCandidates(builtIn(), v))
 	require.Equal(t, rare, scenarios(onRareScenarios))
 	require.Greater(t, scenarios(onEverything), rare)
+}
+
+func TestAServiceWithItsOwnTransportIsOftenCrashed(t *testing.T) {
+	for name, c := range map[string]struct {
+		lacks []capability.Name
+		often bool
+	}{
+		"its own transport": {[]capability.Name{capability.RaftMessages}, true},
+		"a tap":             {nil, false},
+		"no power failures": {[]capability.Name{capability.RaftMessages, capability.NodeDisk}, false},
+	} {
+		v := ledByN1(3)
+		v.Adapt = true
+		v.Can = append(v.Can, capability.LinkTap, capability.RaftMessages)
+		v.Can = capability.Missing(v.Can, append(c.lacks, capability.Defragment))
+		var crashes, others float64
+		for _, scenario := range (&watch{swarm: newSwarm(builtIn())}).commonCandidates(v) {
+			if scenario.crashes {
+				crashes += scenario.weight
+			} else {
+				others += scenario.weight
+			}
+		}
+		require.Equal(t, c.often, crashes > others/2, "%s: %v and %v", name, crashes, others)
+	}
 }
