@@ -193,8 +193,8 @@ func endsWithJump(list []ast.Stmt) bool {
 
 // The methods and functions that wait for a lock, and those that wait for a disk.
 var (
-	locks = []string{"Lock", "RLock"}
-	syncs = []string{"Sync", "Fsync", "Fdatasync", "fdatasync"}
+	lockCalls = []string{"Lock", "RLock"}
+	syncCalls = []string{"Sync", "Fsync", "Fdatasync", "fdatasync"}
 )
 
 // A place is where a function gets a failpoint.
@@ -243,7 +243,7 @@ func placesIn(body *ast.BlockStmt) (all []place) {
 		list := statements(n)
 		for i, s := range list {
 			if call := waitingCall(s); call != nil {
-				isSync := slices.Contains(syncs, calledName(call))
+				isSync := slices.Contains(syncCalls, calledName(call))
 				all = append(all, place{at: s.Pos(), syncs: isSync, words: words(call), next: list[i+1:]})
 			}
 		}
@@ -348,7 +348,7 @@ func waitingCall(s ast.Stmt) (found *ast.CallExpr) {
 		case *ast.BlockStmt, *ast.FuncLit, *ast.CommClause, *ast.CaseClause, *ast.GoStmt:
 			return false
 		case *ast.CallExpr:
-			waits := slices.Contains(locks, calledName(n)) || slices.Contains(syncs, calledName(n))
+			waits := slices.Contains(lockCalls, calledName(n)) || slices.Contains(syncCalls, calledName(n))
 			if found == nil && waits {
 				found = n
 			}
