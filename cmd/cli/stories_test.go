@@ -19,7 +19,7 @@ func TestStoriesBeginAtTheCause(t *testing.T) {
 	}{
 		"dead-since-25s":    {"recovery", []string{"n2 answered the last successful call at 25.631 s", "n2 was killed at 25.672 s"}, "90.791 s"},
 		"unsaved-vote":      {"stored", []string{"n1 lost power", "n2 lost power", "ran with unsafe-no-fsync=true: a power failure"}, "No fault was active"},
-		"redis-lost-writes": {"eventual", []string{"Lost write: n1 acknowledged 530003", "from 18.621 s to 72.958 s"}, "killed"},
+		"redis-lost-writes": {"eventual", []string{"Lost write: n1 acknowledged 530003", "from 18.621 s to 72.958 s", "n5 were killed at 114.952 s"}, "was killed"},
 		"stale-cas":         {"linear", []string{"Stale compare-and-set or stale read: n3 rejected the compare-and-set from 180002"}, "was asked"},
 		"lost-not-repeated": {"linear", []string{"Lost write or repeated write: ", "the write of 100015 was lost"}, "Repeated write"},
 	} {
