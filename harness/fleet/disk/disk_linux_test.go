@@ -184,10 +184,16 @@ func TestMetadataIsLost(t *testing.T) {
 
 	sh(`mv b c; ! rmdir outer`)
 	require.Equal(t, []string{"b", "c"}, lose(), "a removal that fails makes nothing durable")
-	sh(`mkdir gone; exec 3<gone; rmdir gone; sync /dev/fd/3`)
+
+	sh(`mkdir gone`)
+	gone, err := os.Open(filepath.Join(dir, "gone"))
+	require.NoError(t, err)
+	sh(`rmdir gone`)
+	require.NoError(t, gone.Sync(), "a directory that was removed can be synced")
+	require.NoError(t, gone.Close())
 
 	sh(`mv b c`)
-	_, err := d.LoseUnsynced(nil)
+	_, err = d.LoseUnsynced(nil)
 	require.NoError(t, err)
 	require.Empty(t, lose(), "what has survived one power failure is on the disk")
 
