@@ -202,7 +202,7 @@ func readState(dir string) (state, error) {
 			}
 			pages = append(pages, page[0])
 		}
-		s[strings.TrimPrefix(path, dir+"/")] = file{int(info.Mode() & 0o77), fmt.Sprint(pages)}
+		s[strings.TrimPrefix(path, dir+"/")] = file{int(info.Mode() & 0o77), fmt.Sprintf("%d", pages)}
 		return err
 	})
 }
