@@ -35,7 +35,6 @@ type loadPhase struct {
 	clients   *clients.Pool
 	faults    streams.Env
 	functions map[string][]string   // see [fault.View].Functions
-	avoid     []string              // see [fault.View].Avoid
 	failovers []history.FailureKind // see [fault.View].Failovers
 	// tolerant says that some known bug does not make the run invalid.
 	tolerant bool
@@ -54,11 +53,12 @@ type loadPhase struct {
 
 func (r *runner) newLoadPhase(endLoad func()) *loadPhase {
 	t := r.test
-	p := &loadPhase{test: t, status: r.status, clients: r.clients, full: r.memory.full, avoid: avoidedTriggers(r.known)}
+	p := &loadPhase{test: t, status: r.status, clients: r.clients, full: r.memory.full}
 	p.faults = streams.Env{
 		Cluster: r.cluster, Ledger: &r.ledger, Record: r.record, Events: r.events, Observer: r.observer,
 		Comparer: r.comparer, Guard: r.guard, EndLoad: endLoad, Seed: t.Seed, Rush: r.clients.RushTo,
 		Upgrading: t.Upgrades(), Slow: t.About.Attached || t.Upgrades() || t.demands(capability.NodeStop),
+		Avoid: avoidedTriggers(r.known),
 	}
 
 	p.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
@@ -124,7 +124,6 @@ func (p *loadPhase) completeView(v *fault.View) {
 	t := p.test
 	v.Timing = features.Timing(t.Target)
 	v.Speed = t.Speed
-	v.Avoid = p.avoid
 	v.Adapt = target.Adapts(t.Target)
 	v.Failovers = p.failovers
 	v.MajorityServes = t.majorityServes()

@@ -3,9 +3,11 @@ package harness
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"golang.org/x/mod/semver"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/lists"
@@ -84,11 +86,15 @@ func (t *Test) noteLibraries(bugs []history.KnownBug) {
 // faultTriggers are the triggers of known bugs that directors avoid.
 var faultTriggers = []string{target.StalledGoroutines, target.LateAnswers, target.RepeatedTransfers}
 
-// avoid has the workloads avoid a trigger, and reports whether they or the directors do.
+// avoid has the workloads avoid a trigger, and reports whether they or the fault streams do.
 func (t *Test) avoid(trigger string) (avoided bool) {
-	if slices.Contains(faultTriggers, trigger) { // named faults are injected as they are
-		directed := func(l fault.Stream) bool { return l.Direct != nil }
-		return len(t.Lanes) > 0 && len(lists.Filter(t.Lanes, directed)) == len(t.Lanes) && t.Schedule == nil && t.Hands == nil
+	onlyStreams := len(t.Lanes) > 0 && t.Schedule == nil && t.Hands == nil
+	switch {
+	case slices.Contains(faultTriggers, trigger): // named faults are injected as they are
+		return onlyStreams && !slices.ContainsFunc(t.Lanes, func(l fault.Stream) bool { return l.Direct == nil })
+	case strings.HasPrefix(trigger, target.LostName): // a fault that needs the capability loses every name
+		canLose := slices.Contains(t.Fleet.Can(), capability.NodeFileNames)
+		return onlyStreams && canLose && !t.demands(capability.NodeFileNames)
 	}
 	for _, w := range t.AllWorkloads() {
 		if a, ok := w.Workload.(workload.Avoider); ok && a.Avoid(trigger) {

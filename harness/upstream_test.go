@@ -5,8 +5,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
@@ -24,6 +26,21 @@ func (t trackedTarget) UpstreamBugs() ([]target.UpstreamBug, []string) {
 type avoidingWorkload struct{ workload.Workload }
 
 func (avoidingWorkload) Avoid(trigger string) bool { return trigger == "request" }
+
+type capableFleet struct {
+	node.Fleet
+	can []capability.Name
+}
+
+func (f capableFleet) Can() []capability.Name { return f.can }
+
+// losingNames gives a bug a lost name as its trigger, and a test a fault that needs a capability.
+func losingNames(t *Test, b *target.UpstreamBug, need capability.Name) {
+	b.Trigger = target.LostName + "*.db"
+	b.Narrow = false
+	t.Fleet = capableFleet{can: []capability.Name{capability.NodeDisk, capability.NodeFileNames}}
+	t.Lanes = []fault.Stream{{Deeds: fault.ActionKinds{"fail": {Needs: []capability.Name{need}}}}}
+}
 
 func TestKnownBugs(t *testing.T) {
 	// Introduced in 3.4.2, and fixed in 3.5.4, 3.6.1 and all later series.
@@ -48,6 +65,20 @@ func TestKnownBugs(t *testing.T) {
 		{"avoided by a director", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
 			b.Trigger, t.Lanes = target.StalledGoroutines, []fault.Stream{{Direct: func() fault.Director { return nil }}}
 		}, &history.KnownBug{Avoided: target.StalledGoroutines}},
+		{"a name that power failures keep", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			losingNames(t, b, capability.NodeDisk)
+		}, &history.KnownBug{Avoided: target.LostName + "*.db"}},
+		{"a fault that loses all names", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			losingNames(t, b, capability.NodeFileNames)
+		}, &history.KnownBug{}},
+		{"a schedule loses what it says", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			losingNames(t, b, capability.NodeDisk)
+			t.Schedule = &fault.Schedule{}
+		}, &history.KnownBug{}},
+		{"no disk loses names", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
+			losingNames(t, b, capability.NodeKill)
+			t.Fleet = capableFleet{}
+		}, &history.KnownBug{}},
 		{"a named fault is not avoided", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
 			b.Trigger, b.Narrow, t.Lanes = target.StalledGoroutines, false, []fault.Stream{{Direct: func() fault.Director { return nil }}, {}}
 		}, &history.KnownBug{}},

@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -21,27 +25,36 @@ const (
 	tornVariant = "torn"
 	// midSyncVariant waits for a sync, and keeps some sectors of its data. It is chosen only by name, and by a search.
 	midSyncVariant = "mid-sync"
-	// metadataVariant also loses the changes of directories that ext4, XFS or btrfs loses. It is chosen only by name.
-	metadataVariant = "metadata"
+	// These are like the first two, but also lose the changes of directories that ext4, XFS or btrfs loses.
+	metadataVariant     = "metadata"
+	tornMetadataVariant = "torn-metadata"
 )
 
-var powerVariants = []string{lostVariant, tornVariant}
+// powerVariants returns the variants from which a power failure without one is chosen.
+func powerVariants(v fault.View) []string {
+	if slices.Contains(v.Can, capability.NodeFileNames) {
+		return []string{metadataVariant, tornMetadataVariant}
+	}
+	return []string{lostVariant, tornVariant}
+}
 
 // power kills nodes and drops their unsynced writes. A node that acknowledged a write or voted before syncing has
 // forgotten it after the restart.
 var power = newFamily(Family{
 	About:  "simulate a power failure: kill nodes and drop all or some of their unsynced writes",
-	Shapes: []string{lostVariant, tornVariant, midSyncVariant, metadataVariant},
+	Shapes: []string{lostVariant, tornVariant, midSyncVariant, metadataVariant, tornMetadataVariant},
 	Aims:   anyNodes,
 	// The impact does not include the disk, which keeps everything that was synced.
 	Deeds: fault.ActionKinds{"lose-power": nodeAction(fault.ActionKind{
 		About: "kill nodes and drop their unsynced writes",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},
-	}, down, losePower)},
+	}, func(nodes []string, s outageSettings) (history.Impact, error) {
+		return history.Impact{Down: nodes}, s.check()
+	}, losePower)},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
-	variant = random.Or(r, variant, powerVariants)
+	variant = random.Or(r, variant, powerVariants(v))
 	sel = selector.Choose(r, v, sel, anyNodes)
-	settings := outageSettings{powerSettings: randomPower(r, variant), MidSync: variant == midSyncVariant}
+	settings := outageSettings{powerSettings: randomPower(r, v, variant), MidSync: variant == midSyncVariant}
 	return nodeFault("power", variant, sel, running(r, v, sel), "lose-power", settings)
 })
 
@@ -97,8 +110,8 @@ func killInSync(ctx context.Context, n node.Node, caught *atomic.Int64) error {
 
 // loseUnsynced discards the unsynced writes of killed nodes.
 func loseUnsynced(in *fault.Injection, nodes []string, s powerSettings) (err error) {
-	if s.Metadata != 0 {
-		if err := loseMetadata(in, nodes, s.Metadata); err != nil {
+	if s.Metadata {
+		if err := loseMetadata(in, nodes, s); err != nil {
 			return err
 		}
 	}
@@ -121,18 +134,32 @@ func loseUnsynced(in *fault.Injection, nodes []string, s powerSettings) (err err
 }
 
 type powerSettings struct {
-	// Torn seeds the choice of the unsynced pages that survive. With 0, none does.
+	// Torn seeds the choice of the unsynced changes that survive. With 0, none does.
 	Torn uint64 `json:"torn,omitempty"`
-	// Metadata seeds the choice of the unsynced changes that survive. With 0, directories lose nothing.
-	Metadata uint64 `json:"metadata,omitempty"`
+	// Metadata says that directories lose their unsynced changes too, except for the names that match a pattern in Keep.
+	Metadata bool     `json:"metadata,omitempty"`
+	Keep     []string `json:"keep,omitempty"`
 }
 
-func randomPower(r *rand.Rand, variant string) (s powerSettings) {
+func (s powerSettings) check() error {
+	for _, pattern := range s.Keep {
+		if _, err := filepath.Match(pattern, ""); err != nil || strings.Contains(pattern, "/") {
+			return fmt.Errorf(`"keep" needs patterns for the names of files, such as "*.db", got %q`, pattern)
+		}
+	}
+	return nil
+}
+
+func randomPower(r *rand.Rand, v fault.View, variant string) (s powerSettings) {
 	switch variant {
-	case metadataVariant:
-		s.Metadata = 1 + uint64(r.Uint32())
-	case tornVariant, midSyncVariant:
+	case tornVariant, midSyncVariant, tornMetadataVariant:
 		s.Torn = 1 + uint64(r.Uint32())
+	}
+	s.Metadata = variant == metadataVariant || variant == tornMetadataVariant
+	for _, trigger := range v.Avoid {
+		if pattern, ok := strings.CutPrefix(trigger, target.LostName); ok && s.Metadata {
+			s.Keep = append(s.Keep, pattern)
+		}
 	}
 	return s
 }

@@ -77,7 +77,7 @@ var failpoints = newFamily(Family{
 // separate family because, unlike the other failpoint faults, it needs simulated disks.
 var failpointPower = newFamily(Family{
 	About:  "simulate a power failure at a failpoint in the server's code",
-	Shapes: []string{lostVariant, tornVariant, metadataVariant},
+	Shapes: []string{lostVariant, tornVariant, metadataVariant, tornMetadataVariant},
 	Detail: checkPoint,
 	Aims:   anyNodes,
 	Deeds: fault.ActionKinds{"lose-power-at": nodeAction(fault.ActionKind{
@@ -85,6 +85,9 @@ var failpointPower = newFamily(Family{
 		Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint, capability.NodeDisk},
 		Asks:  []capability.Name{capability.Failpoints},
 	}, func(nodes []string, s pointPowerSettings) (history.Impact, error) {
+		if err := s.check(); err != nil {
+			return history.Impact{}, err
+		}
 		return s.impact(history.Impact{Down: nodes})
 	}, func(ctx context.Context, in *fault.Injection, nodes []string, s pointPowerSettings) error {
 		if err := crashAt(ctx, in, nodes, s.pointSettings); err != nil {
@@ -94,8 +97,8 @@ var failpointPower = newFamily(Family{
 	})},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")
-	variant, sel = random.Or(r, variant, powerVariants), random.Or(r, sel, anyNodes)
-	settings := pointPowerSettings{randomPoint(r, v, crashVariant, detail), randomPower(r, variant)}
+	variant, sel = random.Or(r, variant, powerVariants(v)), random.Or(r, sel, anyNodes)
+	settings := pointPowerSettings{randomPoint(r, v, crashVariant, detail), randomPower(r, v, variant)}
 	return nodeFault("failpoint-power", variant, sel, running(r, v, sel), "lose-power-at", settings)
 })
 

@@ -70,14 +70,14 @@ func TestPinnedSeeds(t *testing.T) {
 			specs = specs[:1]
 		}
 		for _, shape := range Default()[name].Shapes {
-			if shape != metadataVariant { // see below
+			if !strings.HasSuffix(shape, metadataVariant) { // see below
 				specs = append(specs, name+":"+shape)
 			}
 		}
 		spec := strings.Join(specs, ",")
 		pin("full "+name, 1, simulate(t, spec, 1, clusters[1].view, 2*time.Minute))
 	}
-	pin("full metadata", 1, simulate(t, "power:metadata,failpoint-power:metadata", 1, clusters[1].view, 2*time.Minute))
+	pin("full metadata", 1, simulate(t, "power:metadata,failpoint-power:torn-metadata", 1, clusters[1].view, 2*time.Minute))
 	const golden = "testdata/seeds.txt"
 	if *update {
 		require.NoError(t, os.WriteFile(golden, []byte(got.String()), 0o644))

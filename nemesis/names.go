@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 
@@ -37,25 +38,38 @@ func loseNames(ctx context.Context, in *fault.Injection, nodes []string, _ noSet
 	return nil
 }
 
-// loseMetadata undoes the changes of directories that a real file system can lose, and records the first few paths.
-func loseMetadata(in *fault.Injection, nodes []string, seed uint64) error {
-	const mostPaths = 8
-	counts, named := map[string]int{}, map[string][]string{}
+// loseMetadata undoes the changes of directories that a real file system can lose, and records the first few paths. A
+// disk that cannot lose them still loses its data, and the evidence says why it kept the names.
+func loseMetadata(in *fault.Injection, nodes []string, s powerSettings) error {
+	const maxPaths = 8
+	counts := map[string]int{}
+	named := map[string][]string{}
 	for i, n := range nodes {
-		disk, ok := in.Node(n).(interface {
-			LoseMetadata(seed uint64) (paths []string, err error)
-		})
-		if !ok {
-			return unsupported("lose changes of directories")
-		}
-		paths, err := disk.LoseMetadata(seed + uint64(i))
-		if err != nil {
+		seed := s.Torn * uint64(i+1) // 0 for all nodes, or for none
+		paths, err := metadataLoss(in.Node(n), seed, s.Keep)
+		switch {
+		case errors.Is(err, capability.ErrUnsupported):
+			in.Saw("names_kept", err.Error())
+		case err != nil:
 			return fmt.Errorf("drop the directory entries of %s: %w", n, err)
+		case len(paths) > 0:
+			named[n] = paths[:min(len(paths), maxPaths)]
 		}
 		counts[n] = len(paths)
-		named[n] = paths[:min(len(paths), mostPaths)]
 	}
 	in.Saw("names_lost", counts)
-	in.Saw("paths_lost", named)
+	if len(named) > 0 {
+		in.Saw("paths_lost", named)
+	}
 	return nil
+}
+
+func metadataLoss(n node.Node, seed uint64, keep []string) (paths []string, err error) {
+	disk, ok := n.(interface {
+		LoseMetadata(seed uint64, keep []string) (paths []string, err error)
+	})
+	if !ok {
+		return nil, unsupported("lose changes of directories")
+	}
+	return disk.LoseMetadata(seed, keep)
 }

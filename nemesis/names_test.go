@@ -5,15 +5,20 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // metadataFleet has nodes that lose twenty names, which show the seed.
@@ -29,44 +34,100 @@ type metadataNode struct {
 	node.FaultyDisk
 }
 
-func (metadataNode) LoseMetadata(seed uint64) (paths []string, err error) {
+func (metadataNode) LoseMetadata(seed uint64, keep []string) (paths []string, err error) {
 	for i := range 20 {
-		paths = append(paths, fmt.Sprintf("%d/%d", seed, i))
+		paths = append(paths, fmt.Sprintf("%d%s/%d", seed, keep, i))
 	}
 	return paths, nil
 }
 
-func TestLostMetadataIsInTheEvidence(t *testing.T) {
-	fake := harnesstest.New(harnesstest.Mistakes{})
-	c := cluster.New(fake, metadataFleet{fake}, node.Names(3), func(string) {})
+type powerEvidence struct {
+	Data  map[string]node.DiskLoss `json:"not_synced"`
+	Names map[string]int           `json:"names_lost"`
+	Paths map[string][]string      `json:"paths_lost"`
+	Kept  string                   `json:"names_kept"`
+}
+
+// failPower cuts the power of n1 and n2.
+func failPower(t *testing.T, fake *harnesstest.Fake, fleet node.Fleet, settings string) (seen powerEvidence) {
+	c := cluster.New(fake, fleet, node.Names(3), func(string) {})
 	require.NoError(t, c.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard }))
 	in := c.NewInjection()
 	require.NoError(t, power.Deeds["lose-power"].Do(t.Context(), in, fault.Action{
-		Kind: "lose-power", Nodes: []string{"n1", "n2"}, With: []byte(`{"metadata":7}`),
+		Kind: "lose-power", Nodes: []string{"n1", "n2"}, With: []byte(settings),
 	}))
 	evidence, err := in.Evidence()
 	require.NoError(t, err)
-	var seen struct {
-		Data  map[string]node.DiskLoss `json:"not_synced"`
-		Names map[string]int           `json:"names_lost"`
-		Paths map[string][]string      `json:"paths_lost"`
-	}
 	require.NoError(t, json.Unmarshal(evidence, &seen))
 	require.Len(t, seen.Data, 2)
-	require.Equal(t, map[string]int{"n1": 20, "n2": 20}, seen.Names)
-	require.Len(t, seen.Paths["n1"], 8)
-	require.Equal(t, "7/0", seen.Paths["n1"][0])
-	require.Equal(t, "8/0", seen.Paths["n2"][0])
+	return seen
 }
 
-func TestMetadataIsLostOnlyByName(t *testing.T) {
+func TestLostMetadataIsInTheEvidence(t *testing.T) {
+	for settings, want := range map[string][2]string{
+		`{"metadata":true}`:                          {"0[]/0", "0[]/0"},
+		`{"metadata":true,"torn":7,"keep":["*.db"]}`: {"7[*.db]/0", "14[*.db]/0"},
+	} {
+		fake := harnesstest.New(harnesstest.Mistakes{})
+		seen := failPower(t, fake, metadataFleet{fake}, settings)
+		require.Equal(t, map[string]int{"n1": 20, "n2": 20}, seen.Names)
+		require.Len(t, seen.Paths["n1"], 8)
+		require.Equal(t, want, [2]string{seen.Paths["n1"][0], seen.Paths["n2"][0]})
+		require.Empty(t, seen.Kept)
+	}
+}
+
+func TestADiskThatKeepsItsNamesStillLosesData(t *testing.T) {
+	fake := harnesstest.New(harnesstest.Mistakes{})
+	seen := failPower(t, fake, fake, `{"metadata":true}`)
+	require.NotEmpty(t, seen.Kept)
+	require.Empty(t, seen.Paths)
+}
+
+func TestPowerFailuresLoseNamesWhereTheyCan(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	v := fault.View{Nodes: node.Names(3), Up: node.Names(3)}
-	for _, family := range []Family{power, failpointPower} {
-		require.False(t, family.Unsafe)
-		require.Contains(t, string(family.New(metadataVariant, "one").Next(r, v).Deeds[0].With), `"metadata":`)
-		for range 100 {
-			require.NotContains(t, string(family.New("", "one").Next(r, v).Deeds[0].With), "metadata")
+	able := []capability.Name{capability.NodeFileNames}
+	for _, c := range []struct {
+		variant string
+		can     []capability.Name
+		want    []string
+	}{
+		{"", able, []string{metadataVariant, tornMetadataVariant}},
+		{"", nil, []string{lostVariant, tornVariant}},
+		{lostVariant, able, []string{lostVariant}},
+		{tornVariant, able, []string{tornVariant}},
+	} {
+		v := fault.View{
+			Nodes: node.Names(3), Up: node.Names(3), Can: c.can,
+			Avoid: []string{target.LateAnswers, target.LostName + "*.db"},
+		}
+		for _, family := range []Family{power, failpointPower} {
+			require.False(t, family.Unsafe)
+			chosen := map[string]bool{}
+			for range 50 {
+				f := family.New(c.variant, "one").Next(r, v)
+				chosen[f.Shape] = true
+				var got, want powerSettings
+				require.NoError(t, json.Unmarshal(f.Deeds[0].With, &got))
+				if strings.HasSuffix(f.Shape, metadataVariant) {
+					want = powerSettings{Metadata: true, Keep: []string{"*.db"}}
+				}
+				require.Equal(t, strings.HasPrefix(f.Shape, tornVariant), got.Torn != 0, f.Shape)
+				got.Torn = 0
+				require.Equal(t, want, got)
+			}
+			require.ElementsMatch(t, c.want, slices.Collect(maps.Keys(chosen)))
+		}
+	}
+}
+
+func TestMalformedPatternsToKeepAreRefused(t *testing.T) {
+	for kind, family := range map[string]Family{"lose-power": power, "lose-power-at": failpointPower} {
+		for _, pattern := range []string{"[", "snap/*.db"} {
+			_, err := family.Deeds[kind].Takes(fault.Action{
+				Kind: kind, Nodes: []string{"n1"}, With: fmt.Appendf(nil, `{"metadata":true,"keep":[%q]}`, pattern),
+			})
+			require.ErrorContains(t, err, `"keep"`)
 		}
 	}
 }

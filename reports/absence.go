@@ -200,9 +200,14 @@ func (r Run) conditions() *Conditions {
 		}
 	}
 	for _, b := range t.KnownBugs {
-		if b.Avoided != "" {
-			c.Avoided = with(c.Avoided, b.Name(), slices.Concat(c.Avoided[b.Name()], b.Signatures))
+		if b.Avoided == "" {
+			continue
 		}
+		signatures := append([]string{}, c.Avoided[b.Name()]...)
+		if b.When == "" || b.Symptom != "" { // otherwise other bugs share them, and only Triggered identifies this one
+			signatures = append(signatures, b.Signatures...)
+		}
+		c.Avoided = with(c.Avoided, b.Name(), signatures)
 	}
 	for _, result := range r.Results {
 		for _, f := range result.Findings {

@@ -23,6 +23,9 @@ func TestCouldMiss(t *testing.T) {
 	etcd := history.Test{Target: "etcd@v3.7.5", Workload: "kv"}
 	noDisks := history.Test{RuledOut: []history.RuledOut{{Faults: "disk faults"}}}
 	avoiding := history.Test{KnownBugs: []history.KnownBug{{Ref: "#1", Avoided: "pauses", Signatures: []string{crash}}}}
+	avoidingShared := history.Test{KnownBugs: []history.KnownBug{
+		{Ref: "#1", Avoided: "pauses", When: "lost-snapshot", Signatures: []string{crash}},
+	}}
 
 	for _, tt := range []struct {
 		signature string
@@ -54,6 +57,8 @@ func TestCouldMiss(t *testing.T) {
 		{signature: "log/panic/y", test: avoiding},
 		{signature: "log/panic/y", test: avoiding, example: &Conditions{Triggered: []string{"#1"}}, why: "trigger of #1"},
 		{signature: crash, test: avoiding, example: &Conditions{Avoided: map[string][]string{"#1": {crash}}}},
+		{signature: crash, test: avoidingShared},
+		{signature: crash, test: avoidingShared, example: &Conditions{Triggered: []string{"#1"}}, why: "trigger of #1"},
 	} {
 		run := Run{History: &history.History{}}
 		note := func(f string, value any) {

@@ -1,6 +1,8 @@
 package precondition
 
 import (
+	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
@@ -86,6 +88,37 @@ func olderSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 		case t.What.SnapshotIndex < newer.What.SnapshotIndex && t.At <= excuse.ReadBy(l.Ended(t.Node, newer.At)):
 			open[t.Node] = len(all)
 			all = append(all, excuse.Window{Node: t.Node, From: t.At, To: history.Never})
+		}
+	}
+	return all
+}
+
+// LostSnapshot requires that a power failure has undone changes of a node's directories after it received a snapshot.
+var LostSnapshot = excuse.DeclarePrecondition(lostSnapshots, excuse.Rule{
+	Name:     "lost-snapshot",
+	Checkers: []string{"state", "log", "recovery"},
+	Event:    "a node loses names in a power failure, at most 15 s after it has received a snapshot",
+	Anomaly:  "diverged state, or a node that cannot start",
+	Node:     "any",
+	Period:   "from the power failure on",
+	Why:      "etcd renames the snapshot to its database, and does not sync the directory.",
+})
+
+// lostSnapshots returns the periods after such power failures. They cover all nodes, because two hashes do not show
+// which of them is wrong.
+func lostSnapshots(l *excuse.Ledger) (all []excuse.Window) {
+	const soon = 15 * time.Second // a simulated disk keeps older renames, but a fault can delay the rename
+	for _, f := range l.Notes().Faults {
+		var seen struct {
+			Lost map[string]int `json:"names_lost"`
+		}
+		_ = json.Unmarshal(f.Evidence, &seen) // other faults have no such evidence
+		received := func(t history.Said[history.Told]) bool {
+			recent := f.Began-soon <= t.At && t.At <= excuse.ReadBy(f.InForce)
+			return t.What.What == history.ToldInstalledSnapshot && seen.Lost[t.Node] > 0 && recent
+		}
+		if len(seen.Lost) > 0 && slices.ContainsFunc(l.Notes().Told, received) {
+			all = append(all, excuse.Window{Node: excuse.AnyNode, From: f.Began, To: history.Never})
 		}
 	}
 	return all

@@ -90,7 +90,6 @@ func TestKnownBugsAreDocumented(t *testing.T) {
 func TestBugsThatAreOnlyNamed(t *testing.T) {
 	a := app{Catalogue: Default()}
 	for _, c := range []struct{ target, signature, want string }{
-		{"etcd@v3.7.5", "state/diverged-state", "etcd/lost-rename"},
 		{"etcd@v3.7.5", "kv/wrong-answer/early-expiry", "etcd/unapplied-grant"},
 		{"etcd@v3.7.5", "recovery/no-recovery/member-hangs", "etcd/unanswered-snapshot"},
 		{"etcd@v3.5.4", "kv/stale-read", "etcd#14370"},

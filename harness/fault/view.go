@@ -25,7 +25,7 @@ type View struct {
 	// that it never waits for a node.
 	Statuses map[string]history.Status
 	// Elapsed is how long the load has lasted, and Left is the time left for faults. Elapsed, Left, Timing,
-	// Speed, LogKept, Functions, Lease, Avoid and Events are set for a [Director], but not for a [Nemesis].
+	// Speed, LogKept, Functions, Lease and Events are set for a [Director], but not for a [Nemesis].
 	Elapsed, Left time.Duration
 	// Standing are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
 	// next one is in effect.
@@ -53,7 +53,7 @@ type View struct {
 	Functions map[string][]string
 	// Lease is how long the leases or locks of a workload last without renewal, or 0 if there are none.
 	Lease time.Duration
-	// Avoid lists the triggers of upstream bugs that a director must not provoke, such as [target.StalledGoroutines].
+	// Avoid lists the triggers of upstream bugs that faults must not provoke, such as [target.StalledGoroutines].
 	Avoid []string
 	// Failovers are the failures of the leader that a [Director] must include in the run.
 	Failovers []history.FailureKind

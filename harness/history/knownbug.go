@@ -55,8 +55,8 @@ type KnownBug struct {
 
 	// Narrow says that no other bug is likely to have these signatures. Only such a bug of a target is tolerated.
 	Narrow bool `json:"narrow,omitempty"`
-	// Trigger names what provokes the bug, if it wrecks the rest of a run: target.StalledGoroutines, or some requests; see
-	// workload.Avoider.
+	// Trigger names what provokes the bug, if it wrecks the rest of a run: a fault such as target.StalledGoroutines, or
+	// some requests; see workload.Avoider.
 	Trigger string `json:"-"`
 	// NeverTriggered says that workloads avoid the trigger even in a run that fails on known bugs.
 	NeverTriggered bool `json:"-"`
@@ -71,7 +71,7 @@ type KnownBug struct {
 	AssumedIn string `json:"assumed_in,omitempty"`
 	// Tolerated says that its findings do not make the run invalid.
 	Tolerated bool `json:"tolerated,omitempty"`
-	// Avoided names the trigger that the workloads left out, because the bug would wreck the rest of the run.
+	// Avoided names the trigger that the workloads or faults left out, because the bug would wreck the rest of the run.
 	Avoided string `json:"avoided,omitempty"`
 }
 

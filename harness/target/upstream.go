@@ -23,3 +23,8 @@ const LateAnswers = "late-answers"
 // RepeatedTransfers is the trigger of a bug that shows when a leader is asked again to hand over to a member that has
 // not answered. Directors can avoid it.
 const RepeatedTransfers = "repeated-transfers"
+
+// LostName begins the trigger of a bug that shows when a power failure undoes the creation, renaming or deletion of a
+// file. A pattern for the file's name follows, as in "lost-name:*.db". Power failures can avoid it, and still lose all
+// other names.
+const LostName = "lost-name:"

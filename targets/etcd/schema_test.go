@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -159,11 +160,12 @@ func TestKVGeneratesTheWholeAPI(t *testing.T) {
 	require.Empty(t, wrong, "generate these, or list them with a reason, but not both")
 }
 
-// The workload kv can avoid each trigger in the list of upstream bugs.
+// The workload kv can avoid each trigger in the list of upstream bugs, except for those that power failures avoid.
 func TestKVAvoidsTriggers(t *testing.T) {
 	w, err := workloads.NewKV(6, 1)
 	require.NoError(t, err)
 	for _, b := range upstreamBugs {
-		require.Equal(t, b.Trigger != "", w.(workload.Avoider).Avoid(b.Trigger), b.Ref)
+		isRequest := b.Trigger != "" && !strings.HasPrefix(b.Trigger, target.LostName)
+		require.Equal(t, isRequest, w.(workload.Avoider).Avoid(b.Trigger), b.Ref)
 	}
 }

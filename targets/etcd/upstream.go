@@ -111,6 +111,7 @@ var upstreamBugs = []target.UpstreamBug{
 		ID: "etcd/defrag-rename", Ref: "etcd's unsynced defragmentation",
 		About: "a power failure can bring back the old database, so that the member cannot restart",
 		Fixed: []string{"v3.5.37", "v3.6.18", "v3.7.5"}, Signatures: databaseBehind,
+		Trigger: target.LostName + "db.tmp*",
 	},
 	{
 		// The member that answers checks the permissions of ranges, the others drop ranges first, and none checks a nested
@@ -187,6 +188,7 @@ var upstreamBugs = []target.UpstreamBug{
 		About:      "a member that loses power just after it has received a snapshot diverges, or cannot start",
 		Link:       "docs/project/findings.md#a-member-diverges-or-cannot-start-after-receiving-a-snapshot",
 		Signatures: append([]string{"state/diverged-state"}, databaseBehind...),
+		Trigger:    target.LostName + "*.snap.db", When: precondition.LostSnapshot,
 	},
 	{
 		ID: "etcd/unapplied-grant", Ref: unreported, About: "a leader with a slow disk does not find a new lease",

@@ -1,6 +1,7 @@
 package excuse
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -28,6 +29,14 @@ func askedTwice(l *Ledger) {
 	handsOver(s)(l)
 	away("n2", 4*s)(l)
 	transferAt(3 * s)(l)
+}
+
+// losesNames is a power failure at 10 s.
+func losesNames(node string, count int) event {
+	return func(l *Ledger) {
+		faultAt(10*s, 11*s, history.Impact{Down: []string{node}})(l)
+		l.notes.Faults[len(l.notes.Faults)-1].Evidence = fmt.Appendf(nil, `{"names_lost":{%q:%d}}`, node, count)
+	}
 }
 
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
@@ -125,6 +134,13 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 		declared("older-snapshot"): {
 			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
 			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
+		},
+		declared("lost-snapshot"): {
+			begins(10*s, snapshot(9*s), losesNames("n1", 1)),
+			needs(losesNames("n1", 1), losesNames("n1", 0), snapshot(9*s)),
+			needs(losesNames("n1", 1), losesNames("n2", 1), snapshot(9*s)),
+			needs(snapshot(-5*s), snapshot(-5*s-1), losesNames("n1", 1)),
+			needs(snapshot(10*s+margin), snapshot(10*s+margin+1), losesNames("n1", 1)),
 		},
 		OutdatedSnapshot: {
 			ends(5*s+margin, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), sentSnapshot(20, 4*s), snapshot(5*s)),

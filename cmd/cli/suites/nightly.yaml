@@ -87,7 +87,7 @@ runs:
   - target: [etcd, consul]
     nemesis: [replace, replace+partition]
     seed: [1, 2]
-  - target: "etcd@v3.5.35,v3.6.16"
+  - target: "etcd@v3.5.37,v3.6.18"
     nemesis: [version, watch]
     seed: [1, 2]
     flags: {disk-faults: true}

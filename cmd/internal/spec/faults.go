@@ -118,6 +118,9 @@ func (s *Spec) mayNeed(test *harness.Test, known []harness.Demand) (needs []capa
 			needs = append(needs, family.Needs()...)
 		}
 	}
+	if slices.Contains(needs, capability.NodeDisk) { // power failures also lose names, where they can
+		needs = append(needs, capability.NodeFileNames)
+	}
 	return target.CapabilitiesOn(needs, test.Target) // the target may be exempt from some faults
 }
 

@@ -197,6 +197,12 @@ func TestMetadataIsLost(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, lose(), "what has survived one power failure is on the disk")
 
+	sh(`mv c earlier; touch 1.db; mv 1.db db; touch later`)
+	paths, err := d.LoseMetadata(func() bool { return false }, "other", "*.db")
+	require.NoError(t, err)
+	require.Equal(t, []string{"later"}, paths, "a name that must be kept commits the journal up to its last change")
+	sh(`mv earlier c; sync .`)
+
 	sh(`rm c`)
 	require.NoError(t, d.KeepNames(time.Time{}))
 	require.Empty(t, lose(), "no file comes back to a wiped disk")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
+
+	"github.com/sunder-dev/sunder/harness/capability"
 )
 
 // names is the undo log of directories. A sync of a directory makes its changes durable, and so does an age of
@@ -73,6 +76,13 @@ func (c *renaming) touches(f *folder) bool {
 	return slices.ContainsFunc(c.entries, func(e former) bool { return e.in == f })
 }
 
+func (c *renaming) matches(pattern string) bool {
+	return slices.ContainsFunc(c.entries, func(e former) bool {
+		matched, _ := filepath.Match(pattern, e.name) // the nemesis refuses malformed patterns
+		return matched
+	})
+}
+
 // KeepNames makes the disk track changes of directories, so that it can lose them. Changes before the given time are
 // durable at once. Call it before the disk is used, and again when it is wiped.
 func (d *Disk) KeepNames(from time.Time) error {
@@ -111,8 +121,9 @@ func (d *Disk) LoseNames() (lost int, err error) {
 }
 
 // LoseMetadata begins a power failure as on a real file system, which [Disk.LoseUnsynced] completes. survives decides
-// about each change that may have reached the disk. The result has the paths of the entries that were changed back.
-func (d *Disk) LoseMetadata(survives func() bool) (paths []string, err error) {
+// about each change that may have reached the disk. A change of a name that matches a pattern in keep always survives;
+// see [filepath.Match]. The result has the paths of the entries that were changed back.
+func (d *Disk) LoseMetadata(survives func() bool, keep ...string) (paths []string, err error) {
 	d.mu.Lock()
 	for _, f := range d.sortedFiles() {
 		f.mu.Lock()
@@ -123,7 +134,7 @@ func (d *Disk) LoseMetadata(survives func() bool) (paths []string, err error) {
 	inJournal := false // a commit of the journal has all earlier changes too
 	n := d.names.Load()
 	return n.lose(func(c *renaming) bool {
-		inJournal = inJournal || survives()
+		inJournal = inJournal || slices.ContainsFunc(keep, c.matches) || survives()
 		return inJournal || c.synced || c.when.Before(n.lastSync) && survives()
 	})
 }
@@ -314,7 +325,7 @@ func (n *names) settle(durable func(*renaming) bool) (err error) {
 // lose undoes all changes but the durable ones, the last first. It returns the sorted paths of the affected entries.
 func (n *names) lose(durable func(*renaming) bool) (paths []string, err error) {
 	if n == nil {
-		return nil, errors.New("the disk does not track changes of directories, which needs hard links")
+		return nil, fmt.Errorf("the disk tracks no changes of directories without hard links: %w", capability.ErrUnsupported)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -82,7 +82,7 @@ func TestAnImageWhoseDataBelongsToAnotherUser(t *testing.T) {
 	if f.can(capability.NodeFileNames) {
 		_, err = n.LoseNames()
 		require.NoError(t, err, "the agent does not keep the disk busy")
-		_, err = n.LoseMetadata(1)
+		_, err = n.LoseMetadata(1, nil)
 		require.NoError(t, err)
 	}
 }

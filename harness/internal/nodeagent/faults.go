@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/rpc"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/clock"
 	"github.com/sunder-dev/sunder/harness/failpoint"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
@@ -133,13 +135,25 @@ func (s *Service) LoseNames(_ None, lost *int) error {
 }
 
 // LoseMetadata calls [nodehost.Node.LoseMetadata].
-func (n *Node) LoseMetadata(seed uint64) ([]string, error) {
-	return callNode[[]string](n, "Node.LoseMetadata", seed)
+func (n *Node) LoseMetadata(seed uint64, keep []string) ([]string, error) {
+	paths, err := callNode[[]string](n, "Node.LoseMetadata", MetadataLoss{seed, keep})
+	if err != nil { // RPC keeps only the text
+		if why, ok := strings.CutSuffix(err.Error(), capability.ErrUnsupported.Error()); ok {
+			err = fmt.Errorf("%s%w", why, capability.ErrUnsupported)
+		}
+	}
+	return paths, err
 }
 
-func (s *Service) LoseMetadata(seed uint64, paths *[]string) error {
+// MetadataLoss has the arguments of [Node.LoseMetadata].
+type MetadataLoss struct {
+	Seed uint64
+	Keep []string
+}
+
+func (s *Service) LoseMetadata(loss MetadataLoss, paths *[]string) error {
 	return s.with(func(n *nodehost.Node) (err error) {
-		*paths, err = n.LoseMetadata(seed)
+		*paths, err = n.LoseMetadata(loss.Seed, loss.Keep)
 		return err
 	})
 }

@@ -110,8 +110,9 @@ func TestAllOutputArrivesBeforeTheExit(t *testing.T) {
 func TestMetadataIsLostOnlyOnADiskThatCanFail(t *testing.T) {
 	n := newShellNode(t)
 	n.run(node.Spec{}, "true")
-	_, err := n.LoseMetadata(1)
+	_, err := n.LoseMetadata(1, nil)
 	require.ErrorContains(t, err, "its disk cannot fail")
+	require.ErrorIs(t, err, capability.ErrUnsupported)
 }
 
 func TestAFailedStartCanBeRepeated(t *testing.T) {

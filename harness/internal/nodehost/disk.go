@@ -17,7 +17,7 @@ type faultyDisk interface {
 	KeepNames(from time.Time) error
 	LoseUnsynced(torn *rand.Rand) (node.DiskLoss, error)
 	LoseNames() (int, error)
-	LoseMetadata(survives func() bool) ([]string, error)
+	LoseMetadata(survives func() bool, keep ...string) ([]string, error)
 	SlowSyncs(by time.Duration) <-chan struct{}
 	Fail(how node.DiskError) <-chan struct{}
 	Close() error
@@ -71,12 +71,13 @@ func (n *Node) LoseNames() (lost int, err error) {
 }
 
 // LoseMetadata begins a power failure that also loses changes of directories, and returns the affected paths.
-// [Node.LoseUnsynced] completes it. Half of the seeds lose all that can be lost.
-func (n *Node) LoseMetadata(seed uint64) (paths []string, err error) {
+// [Node.LoseUnsynced] completes it. The seed 0 loses all that can be lost, and so do half of the others. Names that
+// match a pattern in keep are never lost.
+func (n *Node) LoseMetadata(seed uint64, keep []string) (paths []string, err error) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	share := r.Float64() - 0.5
 	if err = n.powerless(); err == nil {
-		paths, err = n.disk.LoseMetadata(func() bool { return r.Float64() < share })
+		paths, err = n.disk.LoseMetadata(func() bool { return seed != 0 && r.Float64() < share }, keep...)
 	}
 	return paths, err
 }

@@ -76,7 +76,7 @@ type Features interface {
 	node.Relauncher
 	node.Stopper
 	node.Wiper
-	LoseMetadata(seed uint64) (paths []string, err error)
+	LoseMetadata(seed uint64, keep []string) (paths []string, err error)
 }
 
 var _ interface {

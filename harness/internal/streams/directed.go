@@ -109,6 +109,7 @@ func (d *directedDriver) view(seen observe.EventCounts) fault.View {
 	v.Can, v.Standing, v.Events = env.capabilities(), active, seen
 	v.Elapsed = time.Since(env.Ledger.Began)
 	v.Seed = env.Seed
+	v.Avoid = env.Avoid
 	env.CompleteView(&v)
 	return v
 }

@@ -33,8 +33,9 @@ type Env struct {
 	Comparer  *observe.Comparer
 	Guard     *panics.Guard
 	Seed      uint64
-	Upgrading bool // see harness.Test.Upgrades
-	Slow      bool // faults are the user's commands, or stop nodes gracefully
+	Upgrading bool     // see harness.Test.Upgrades
+	Slow      bool     // faults are the user's commands, or stop nodes gracefully
+	Avoid     []string // see [fault.View].Avoid
 
 	// StopFaults ends all streams. EndLoad also ends the load.
 	StopFaults, EndLoad context.CancelFunc
@@ -65,6 +66,7 @@ func (e *Env) capabilities() []capability.Name {
 func (e *Env) view(ctx context.Context) fault.View {
 	v := observe.View(ctx, e.Cluster)
 	v.Can = e.capabilities()
+	v.Avoid = e.Avoid
 	return v
 }
 

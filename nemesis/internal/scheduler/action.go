@@ -107,10 +107,13 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 	case kill:
 		return plainFault("kill", selector.Up(v, nodes))
 	case powerOff:
-		if c.supports(v, "power") {
-			return inject("power", "lost")
+		switch {
+		case !c.supports(v, "power"):
+			return kill.fault(c, r, v, nodes)
+		case slices.Contains(v.Can, capability.NodeFileNames):
+			return inject("power", "metadata")
 		}
-		return kill.fault(c, r, v, nodes)
+		return inject("power", "lost")
 	case slowClock:
 		with, _ := json.Marshal(map[string]float64{"rate": slowRate}) // cannot fail
 		return &fault.Fault{
