@@ -28,7 +28,7 @@ type period struct {
 const before = time.Second
 
 // periodOf returns the period of a violation. Divergence is often detected long after it happened, so its period ends
-// with the first violation of any kind since the states last agreed.
+// with the first violation of any kind since the states last agreed, unless a known bug explains that one.
 func periodOf(v violation, all []violation) period {
 	p := period{from: v.From, to: v.At, nodes: v.Nodes}
 	p.seenLate = kindOf(v.Anomaly).class == LostWrite
@@ -36,7 +36,8 @@ func periodOf(v violation, all []violation) period {
 		return p
 	}
 	for _, other := range all {
-		if other.At >= v.From && other.At < p.to {
+		unrelated := other.Known != nil && other.Known.Narrow
+		if other.At >= v.From && other.At < p.to && !unrelated {
 			p.to = other.At
 		}
 	}
@@ -123,7 +124,7 @@ func (s *Story) require(facts ...Fact) {
 }
 
 func faultFact(f history.Fault) Fact {
-	return Fact{At: f.Since(), Index: f.Index, Text: FaultSentence(f)}
+	return Fact{At: f.Since(), Index: f.Index, Text: FaultSentence(f) + missingSyncs(f)}
 }
 
 // won returns the fact that a node won an election.

@@ -136,6 +136,7 @@ func Of(h *history.History, results []checking.Result) *Story {
 	} else {
 		p = s.addOrigin(h, worst.Finding, p)
 	}
+	s.addLostNames(notes, p)
 	s.addContext(notes, p)
 	if k.class == StaleRead || k.class == LostWrite {
 		s.addSnapshot(notes, p)
