@@ -266,6 +266,12 @@ func Bugs() []target.Bug {
 			Breaks:   []string{readFreshness},
 		},
 		{
+			Name: "rename-not-synced", Layer: "log", Source: "Pillai and others, OSDI 2014",
+			About:    "does not sync the directory after the log was replaced by a preallocated one",
+			Property: "linear or leader or state",
+			Hunt:     "--target-flag snapshot-every=200 --nemesis power@all=300ms/2s --time-limit 25s",
+		},
+		{
 			Name: "replay-drops-last", Layer: "log", Source: "Raft §5, Figure 2 (persistent state)",
 			About:    "the last entry of the log is lost on restart",
 			Property: "linear or state",

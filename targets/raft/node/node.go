@@ -36,6 +36,8 @@ const (
 	SkipFsync core.Bug = "skip-fsync"
 	// NamesNotSynced does not sync the directory after renaming a compacted log.
 	NamesNotSynced core.Bug = "names-not-synced"
+	// renameNotSynced is like NamesNotSynced for a preallocated log, where real file systems lose the rename.
+	renameNotSynced core.Bug = "rename-not-synced"
 	// FlushLate writes the log to disk twenty times a second.
 	FlushLate core.Bug = "flush-late"
 	// ReplayDropsLast loses the last log entry on restart.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/sunder-dev/sunder/targets/internal/durable"
@@ -32,6 +34,7 @@ type wal struct {
 	saved   core.HardState
 	owed    *core.HardState // not written yet
 	flushed time.Time
+	inPlace bool // each write overwrites padding, and syncs only its data
 }
 
 const (
@@ -242,7 +245,7 @@ func (w *wal) apart(hard *core.HardState) *core.HardState {
 }
 
 func (w *wal) sync() error {
-	if err := w.buffer.Flush(); err != nil || w.bugs[SkipFsync] {
+	if err := w.buffer.Flush(); err != nil || w.bugs[SkipFsync] || w.inPlace {
 		return err
 	}
 	return w.file.Sync()
@@ -281,6 +284,7 @@ func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry
 	}
 	old := w.file
 	w.file, w.records = next, 0
+	w.inPlace = false
 	w.buffer = w.newBuffer()
 	w.write(recordBase, s.Index, s.Term, nil)
 	if !w.bugs[CompactForgetsVote] {
@@ -294,13 +298,39 @@ func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry
 	if err := w.sync(); err != nil {
 		return err
 	}
+	if w.bugs[renameNotSynced] {
+		if err := w.preallocate(); err != nil {
+			return err
+		}
+	}
 	if err := os.Rename(next.Name(), filepath.Join(w.dir, walName)); err != nil {
 		return err
 	}
-	if err := old.Close(); err != nil || w.bugs[NamesNotSynced] {
+	if err := old.Close(); err != nil || w.bugs[NamesNotSynced] || w.bugs[renameNotSynced] {
 		return err
 	}
 	return durable.SyncDir(w.dir)
+}
+
+// preallocate pads the log, so that later records overwrite it and their syncs record no metadata. Many logs do that for
+// speed, and it is correct by itself. But the sync of an append would also have made the log's new name durable.
+func (w *wal) preallocate() error {
+	const size = 256 << 10
+	end, err := w.file.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return err
+	}
+	_, err = w.file.Write(bytes.Repeat([]byte{0xff}, size)) // replay takes that for a torn record
+	if err := errors.Join(err, w.file.Sync(), w.file.Close()); err != nil {
+		return err
+	}
+	if w.file, err = os.OpenFile(w.file.Name(), os.O_WRONLY|syscall.O_DSYNC, 0); err != nil {
+		return err
+	}
+	w.buffer = w.newBuffer()
+	w.inPlace = true
+	_, err = w.file.Seek(end, io.SeekStart)
+	return err
 }
 
 func (w *wal) close() error {

@@ -91,6 +91,22 @@ func TestWALCompacts(t *testing.T) {
 	require.Equal(t, want, reopen(t, dir))
 }
 
+// Without a power failure, the planted bug must be harmless.
+func TestAPreallocatedWALKeepsWhatWasSaved(t *testing.T) {
+	dir := t.TempDir()
+	w, _, err := openWAL(dir, core.Bugs{renameNotSynced: true})
+	require.NoError(t, err)
+	hard := core.HardState{Term: 2, Vote: 1}
+	for index := uint64(1); index <= 2; index++ {
+		require.NoError(t, w.compact(core.Snapshot{Index: index, Term: 1}, hard, nil))
+		require.NoError(t, w.save(nil, []core.Entry{entry(index+1, 1, "a")}))
+	}
+	require.NoError(t, w.close())
+	stored := reopen(t, dir)
+	require.Equal(t, hard, stored.HardState)
+	require.Equal(t, []core.Entry{entry(3, 1, "a")}, stored.Entries)
+}
+
 // A crash between storing the snapshot and starting the new log leaves the old log, which is redundant but correct.
 func TestWALSurvivesACrashWhileCompacting(t *testing.T) {
 	dir := t.TempDir()
