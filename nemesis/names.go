@@ -38,18 +38,23 @@ func loseNames(ctx context.Context, in *fault.Injection, nodes []string, _ noSet
 	return nil
 }
 
-// loseMetadata undoes the changes of directories that a real file system can lose, and records the first few paths. A
-// disk that cannot lose them still loses its data, and the evidence says why it kept the names.
+// loseMetadata undoes the changes of directories that a real file system can lose, and records the first few paths.
 func loseMetadata(in *fault.Injection, nodes []string, s powerSettings) error {
 	const maxPaths = 8
 	counts := map[string]int{}
 	named := map[string][]string{}
 	for i, n := range nodes {
+		disk, ok := in.Node(n).(interface {
+			LoseMetadata(seed uint64, keep []string) (paths []string, err error)
+		})
+		if !ok { // a user's fleet, whose own disk decides what a power failure loses
+			return nil
+		}
 		seed := s.Torn * uint64(i+1) // 0 for all nodes, or for none
-		paths, err := metadataLoss(in.Node(n), seed, s.Keep)
+		paths, err := disk.LoseMetadata(seed, s.Keep)
 		switch {
 		case errors.Is(err, capability.ErrUnsupported):
-			in.Saw("names_kept", err.Error())
+			in.CameTo("a power failure that kept all names, like power:lost or power:torn: " + err.Error())
 		case err != nil:
 			return fmt.Errorf("drop the directory entries of %s: %w", n, err)
 		case len(paths) > 0:
@@ -62,14 +67,4 @@ func loseMetadata(in *fault.Injection, nodes []string, s powerSettings) error {
 		in.Saw("paths_lost", named)
 	}
 	return nil
-}
-
-func metadataLoss(n node.Node, seed uint64, keep []string) (paths []string, err error) {
-	disk, ok := n.(interface {
-		LoseMetadata(seed uint64, keep []string) (paths []string, err error)
-	})
-	if !ok {
-		return nil, unsupported("lose changes of directories")
-	}
-	return disk.LoseMetadata(seed, keep)
 }

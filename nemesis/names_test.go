@@ -35,6 +35,9 @@ type metadataNode struct {
 }
 
 func (metadataNode) LoseMetadata(seed uint64, keep []string) (paths []string, err error) {
+	if slices.Contains(keep, "no-hard-links") {
+		return nil, capability.ErrUnsupported
+	}
 	for i := range 20 {
 		paths = append(paths, fmt.Sprintf("%d%s/%d", seed, keep, i))
 	}
@@ -45,7 +48,6 @@ type powerEvidence struct {
 	Data  map[string]node.DiskLoss `json:"not_synced"`
 	Names map[string]int           `json:"names_lost"`
 	Paths map[string][]string      `json:"paths_lost"`
-	Kept  string                   `json:"names_kept"`
 }
 
 // failPower cuts the power of n1 and n2.
@@ -73,15 +75,17 @@ func TestLostMetadataIsInTheEvidence(t *testing.T) {
 		require.Equal(t, map[string]int{"n1": 20, "n2": 20}, seen.Names)
 		require.Len(t, seen.Paths["n1"], 8)
 		require.Equal(t, want, [2]string{seen.Paths["n1"][0], seen.Paths["n2"][0]})
-		require.Empty(t, seen.Kept)
 	}
 }
 
 func TestADiskThatKeepsItsNamesStillLosesData(t *testing.T) {
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	seen := failPower(t, fake, fake, `{"metadata":true}`)
-	require.NotEmpty(t, seen.Kept)
-	require.Empty(t, seen.Paths)
+	require.Empty(t, seen.Names, "a user's fleet works as it did")
+
+	fake = harnesstest.New(harnesstest.Mistakes{})
+	seen = failPower(t, fake, metadataFleet{fake}, `{"metadata":true,"keep":["no-hard-links"]}`)
+	require.Equal(t, map[string]int{"n1": 0, "n2": 0}, seen.Names)
 }
 
 func TestPowerFailuresLoseNamesWhereTheyCan(t *testing.T) {

@@ -3,6 +3,7 @@ package precondition
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
@@ -93,11 +94,11 @@ func olderSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 	return all
 }
 
-// LostSnapshot requires that a power failure has undone changes of a node's directories after it received a snapshot.
+// LostSnapshot requires that a power failure may have undone the renaming of a snapshot that a node had received.
 var LostSnapshot = excuse.DeclarePrecondition(lostSnapshots, excuse.Rule{
 	Name:     "lost-snapshot",
 	Checkers: []string{"state", "log", "recovery"},
-	Event:    "a node loses names in a power failure, at most 15 s after it has received a snapshot",
+	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db, or unlisted names",
 	Anomaly:  "diverged state, or a node that cannot start",
 	Node:     "any",
 	Period:   "from the power failure on",
@@ -110,12 +111,15 @@ func lostSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 	const soon = 15 * time.Second // a simulated disk keeps older renames, but a fault can delay the rename
 	for _, f := range l.Notes().Faults {
 		var seen struct {
-			Lost map[string]int `json:"names_lost"`
+			Lost  map[string]int      `json:"names_lost"`
+			Paths map[string][]string `json:"paths_lost"` // the first few; lost-names records none
 		}
 		_ = json.Unmarshal(f.Evidence, &seen) // other faults have no such evidence
 		received := func(t history.Said[history.Told]) bool {
 			recent := f.Began-soon <= t.At && t.At <= excuse.ReadBy(f.InForce)
-			return t.What.What == history.ToldInstalledSnapshot && seen.Lost[t.Node] > 0 && recent
+			paths := seen.Paths[t.Node]
+			mayBeLost := seen.Lost[t.Node] > len(paths) || slices.ContainsFunc(paths, isReceivedSnapshot)
+			return t.What.What == history.ToldInstalledSnapshot && recent && mayBeLost
 		}
 		if len(seen.Lost) > 0 && slices.ContainsFunc(l.Notes().Told, received) {
 			all = append(all, excuse.Window{Node: excuse.AnyNode, From: f.Began, To: history.Never})
@@ -123,3 +127,5 @@ func lostSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 	}
 	return all
 }
+
+func isReceivedSnapshot(path string) bool { return strings.HasSuffix(path, ".snap.db") }

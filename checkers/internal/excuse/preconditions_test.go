@@ -1,6 +1,7 @@
 package excuse
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -32,10 +33,12 @@ func askedTwice(l *Ledger) {
 }
 
 // losesNames is a power failure at 10 s.
-func losesNames(node string, count int) event {
+func losesNames(node string, count int, paths ...string) event {
 	return func(l *Ledger) {
 		faultAt(10*s, 11*s, history.Impact{Down: []string{node}})(l)
-		l.notes.Faults[len(l.notes.Faults)-1].Evidence = fmt.Appendf(nil, `{"names_lost":{%q:%d}}`, node, count)
+		listed, _ := json.Marshal(paths)
+		l.notes.Faults[len(l.notes.Faults)-1].Evidence = fmt.Appendf(nil,
+			`{"names_lost":{%q:%d},"paths_lost":{%[1]q:%[3]s}}`, node, count, listed)
 	}
 }
 
@@ -138,6 +141,7 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 		declared("lost-snapshot"): {
 			begins(10*s, snapshot(9*s), losesNames("n1", 1)),
 			needs(losesNames("n1", 1), losesNames("n1", 0), snapshot(9*s)),
+			needs(losesNames("n1", 1, "snap/9.snap.db"), losesNames("n1", 1, "snap/9.snap"), snapshot(9*s)),
 			needs(losesNames("n1", 1), losesNames("n2", 1), snapshot(9*s)),
 			needs(snapshot(-5*s), snapshot(-5*s-1), losesNames("n1", 1)),
 			needs(snapshot(10*s+margin), snapshot(10*s+margin+1), losesNames("n1", 1)),

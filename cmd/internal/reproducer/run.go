@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -126,10 +127,11 @@ func resultWith(h *history.History, results []checking.Result, signature string)
 	return first, nil
 }
 
-// Avoided returns the signatures of the known bugs that the run avoided. A schedule no longer avoids them.
+// Avoided returns the signatures of the known bugs that the run avoided, and that its schedule no longer avoids. A
+// recorded power failure still keeps its names, so a finding with such a bug's signature has another cause.
 func (r *Run) Avoided() (signatures []string) {
 	for _, b := range r.Test.KnownBugs {
-		if b.Avoided != "" {
+		if b.Avoided != "" && !strings.HasPrefix(b.Avoided, target.LostName) {
 			signatures = append(signatures, b.Signatures...)
 		}
 	}

@@ -33,11 +33,12 @@ func (n *Node) openDisk() error {
 	}
 	n.disk = d
 	d.OnSync(n.hooks.Synced)
+	n.unstarted.Store(true)
 	return n.keepNames()
 }
 
-// settled is a grace period after a node's first start, during which its directory changes are durable at once.
-// Otherwise, a node that loses power early would not know that it was ever launched.
+// settled is a grace period after a node's first start on a new or wiped disk, during which its directory changes are
+// durable at once. Otherwise, a node that loses power early would not know that it was ever launched.
 const settled = 5 * time.Second
 
 func (n *Node) keepNames() error {
@@ -57,7 +58,8 @@ func (n *Node) LoseUnsynced(torn *rand.Rand) (lost node.DiskLoss, err error) {
 
 // Wipe implements [node.Wiper].
 func (n *Node) Wipe(ctx context.Context) (bytes int64, err error) {
-	err = n.keepNames() // it starts afresh
+	n.unstarted.Store(true)
+	err = n.keepNames()
 	bytes, failed := n.Node.Wipe(ctx)
 	return bytes, errors.Join(err, failed)
 }

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -63,6 +64,8 @@ type Node struct {
 	clock  *clock.Clock // nil if it uses the machine's
 	// counters is the path of the file that has the passes of blocks. It is empty without failpoints.
 	counters string
+	// unstarted is set while no process has started on the disk; see [settled].
+	unstarted atomic.Bool
 }
 
 // Features are the optional interfaces of a node that this package implements.
@@ -141,7 +144,10 @@ func (n *Node) Start(ctx context.Context) error {
 	if n.hooks.Starting != nil && n.Pid() == 0 {
 		n.hooks.Starting(time.Now())
 	}
-	return n.Node.Start(ctx)
+	if err := n.Node.Start(ctx); err != nil || !n.unstarted.Swap(false) {
+		return err
+	}
+	return n.keepNames() // its preparation, or the wait for this start, may have taken long
 }
 
 func (n *Node) openClock() error {
