@@ -79,7 +79,8 @@ environments: ## short runs as other users, with other toolchains and engines, o
 	$(GO) test ./cmd/cli -count=1 -tags nightly -run '^TestEnvironment' -parallel 2 -timeout 150m
 
 examples: build ## the tests of the example modules
-	for example in $(EXAMPLES); do PATH="$(CURDIR)/bin:$$PATH" $(GO) -C $$example test -count=1 ./... || exit; done
+	export PATH="$(CURDIR)/bin:$$PATH" ETCD="$$(bin/sunder build etcd)"; \
+	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 ./... || exit; done
 
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
 	RAPID_SEED=0 .ci/race ./... -count=1 -tags integration -p 1 -parallel 2 -timeout 60m

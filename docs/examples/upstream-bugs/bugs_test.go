@@ -1,4 +1,4 @@
-// Package upstreambugs shows two bugs of Consul's libraries without sunder. README.md says how to run the tests.
+// Package upstreambugs shows bugs of etcd and of Consul's libraries without sunder. README.md says how to run the tests.
 package upstreambugs
 
 import (
@@ -8,7 +8,7 @@ import (
 
 var fixed = flag.Bool("fixed", false, "require the correct behaviour, instead of the bug")
 
-// conclude ends a test. The violation describes the bug, or is nil if the library behaved correctly.
+// conclude ends a test. The violation describes the bug, or is nil if the code behaved correctly.
 func conclude(t *testing.T, violation error) {
 	t.Helper()
 	switch {
