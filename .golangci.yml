@@ -2,7 +2,7 @@
 # Purely stylistic linters are left out.
 version: "2"
 run:
-  build-tags: [integration, nightly]
+  build-tags: [integration, release, environments]
 linters:
   default: none
   enable:

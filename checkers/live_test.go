@@ -100,6 +100,9 @@ func watch(h *history.History, names []string, pass int) (found []history.Findin
 
 // Live checking agrees with checking the complete history.
 func TestLiveAgreesWithFinalCheck(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	invalid := 0
 	for seed := range uint64(60) {
 		h := randomRegisterHistory(t, seed, 3000, []float64{0, 0.0005, 0.01}[seed%3])
@@ -190,6 +193,9 @@ func TestFindingsAreConfirmed(t *testing.T) {
 
 // A history that is too long to recheck from the start on every pass is left to the final check.
 func TestLiveGivesUpOnLongHistories(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	stream := func(checker string) *liveStream {
 		l := Default().Watch([]string{checker}, checking.Options{})
 		l.Stop()

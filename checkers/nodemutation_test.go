@@ -190,6 +190,9 @@ func unexcusedAlarm(all []nodeStep) bool {
 }
 
 func TestMutationsOfObservations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	for checker, oracle := range map[string]func([]nodeStep) bool{
 		"leader": twoLeadersOfATerm, "leader:single": twoLeadersAtOnce, "monotonic": termFalls, "state": statesDiffer,
 		"log": unexcusedAlarm,

@@ -25,6 +25,9 @@ var update = flag.Bool("update", false, "rewrite testdata/seeds.txt")
 // TestPinnedSeeds pins the faults of a few seeds, because users repeat a run from its seed. Each line of the golden
 // file has a digest of all decisions, and the first faults for orientation.
 func TestPinnedSeeds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	var got strings.Builder
 	pin := func(name string, seed uint64, moves []fault.Move) {
 		text, err := json.Marshal(moves)

@@ -55,6 +55,9 @@ func TestAnOutlierIsNoNoise(t *testing.T) {
 
 // Both nights have three runs from one distribution. Two standard deviations alone mark 7 % of such normal pairs.
 func TestFalseAlarmsOfCompareStayRare(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	r := rand.New(rand.NewPCG(1, 2))
 	normal := func(deviation float64) func() float64 {
 		return func() float64 { return 100 + deviation*r.NormFloat64() }

@@ -30,6 +30,9 @@ func summarizePrefix(t *testing.T, whole *history.History, n int, o checking.Opt
 }
 
 func TestAKilledRunOfACorrectSystemIsCutShort(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	for _, name := range []string{
 		"consul", "consul-wait", "etcd", "etcd-mutex", "etcd-set", "eventual", "raft", "sequential", "serializable",
 	} {

@@ -121,6 +121,9 @@ func TestKVVariesItsOperationMix(t *testing.T) {
 }
 
 func TestKVMixesAll(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	w, err := NewKV(6, 1)
 	require.NoError(t, err)
 	done, calls := played(t, w, 20_000)
@@ -222,6 +225,9 @@ func TestKVKeepsToItsKeys(t *testing.T) {
 
 // Under a light load, too, leases are granted in every part of a run, and most calls find the lease that they name.
 func TestKVKeepsLeasesInUse(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	const perSecond, seconds, part = 200, 30, 3
 	for seed := range uint64(20) {
 		w, err := NewKV(3, seed)
@@ -264,6 +270,9 @@ func generated(t *testing.T, w workload.Workload, turn workload.Turn) (ops []mvc
 }
 
 func TestKVSparesPeriodsFromCompaction(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	for seed := range uint64(4) {
 		w, err := NewKV(6, seed)
 		require.NoError(t, err)

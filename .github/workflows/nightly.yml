@@ -17,11 +17,11 @@ permissions:
 concurrency:
   group: nightly
 jobs:
-  test-all:
+  tests:
     strategy:
       fail-fast: false
       matrix:
-        part: [change, servers, environments, race, oracles, bugs]
+        target: [test-release, environments, settings, sim, agree, mutations, soak]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     steps:
@@ -31,10 +31,10 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           servers: true
-      - name: This part of the nightly tier
+      - name: The release tier, or one of the long tests
         env:
-          PARTS: ${{ matrix.part }}
-        run: sudo --preserve-env=PATH,HOME,PARTS .ci/run all
+          TARGET: ${{ matrix.target }}
+        run: sudo --preserve-env=PATH,HOME .ci/run "$TARGET"
   fuzz:
     strategy:
       fail-fast: false

@@ -157,6 +157,9 @@ func changesByItself(steps []bankStep, account int, balance int64) bool {
 }
 
 func TestBankMutations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	checktest.MutationTest[bankStep]{
 		Checker: "bank",
 		Legal: func(r *rand.Rand) (steps []bankStep) {

@@ -125,6 +125,9 @@ func orderExists(ops []registerOp, held map[string]int) bool {
 }
 
 func TestMutationsOfRegisters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	checktest.MutationTest[registerOp]{
 		Checker: "linear", Legal: legalRegisterOps, Mutate: mutateRegisterOp, Events: registerEvents,
 		Violated: func(ops []registerOp) bool { return !orderExists(ops, map[string]int{}) },
@@ -159,6 +162,9 @@ func legalAnswers(r *rand.Rand) (all []answer) {
 }
 
 func TestMutationsOfSessions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	// A step's place in the list is its offset in milliseconds, so that no client makes two calls at once.
 	type timedAnswer struct {
 		answer
@@ -232,6 +238,9 @@ func legalWaits(r *rand.Rand) (all []waitStep) {
 }
 
 func TestMutationsOfWaits(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	checktest.MutationTest[waitStep]{
 		Checker: "wakeup", Legal: legalWaits,
 		Mutate: func(r *rand.Rand, s *waitStep) {

@@ -137,6 +137,9 @@ func counterLinearizable(steps []counterStep, count int) bool {
 }
 
 func TestCounterMutations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	checktest.MutationTest[counterStep]{
 		Checker: "counter",
 		Legal: func(r *rand.Rand) (steps []counterStep) {

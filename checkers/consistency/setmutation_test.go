@@ -131,6 +131,9 @@ func setOracle(all []setOp) checking.Verdict {
 }
 
 func TestSetMutationsAgreeWithOracle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	t.Parallel()
 	verdicts := map[checking.Verdict]int{}
 	for seed := range *setHistories {

@@ -55,6 +55,9 @@ func checkTreeCalls(t *testing.T, calls []checktest.Call) checking.Result {
 }
 
 func TestCrowdedTreesAreDecided(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	for name, verbs := range map[string][]kvtree.Verb{
 		"sets":      {kvtree.Set, kvtree.Set, kvtree.Set, kvtree.Set, kvtree.Get},
 		"deletes":   {kvtree.Set, kvtree.Set, kvtree.Set, kvtree.Set, kvtree.Set, kvtree.CAS, kvtree.CAS, kvtree.Delete, kvtree.Get, kvtree.GetTree},

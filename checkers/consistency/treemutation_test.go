@@ -309,6 +309,9 @@ func treeCall(start, end int, r kvtree.Request, a *kvtree.Answer) checktest.Call
 }
 
 func TestTreeMutations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	checktest.MutationTest[treeStep]{
 		Checker: "tree", Legal: legalTreeSteps, Mutate: mutateTreeStep, Violated: treeViolated,
 		Events: func(i int, s treeStep) []history.Event {

@@ -103,6 +103,9 @@ func interleaves(sessions [][]checktest.Call, held map[string]string) bool {
 }
 
 func TestSequentialAgainstAnOracle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	legal, illegal, missed := 0, 0, 0
 	for seed := range uint64(5000) {
 		r := rand.New(rand.NewPCG(seed, 42))

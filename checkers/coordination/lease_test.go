@@ -325,6 +325,9 @@ func leaseOracle(calls []leaseCall, served int) bool {
 
 // The correct server is always valid, the buggy ones are caught, and the oracle agrees on every history.
 func TestLeasesAgainstAnOracle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	for name, server := range map[string]leaseServer{
 		"": {}, "early": {early: 30}, "stale": {stale: true}, "immortal": {immortal: true},
 	} {

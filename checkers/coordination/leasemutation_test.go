@@ -162,6 +162,9 @@ func checkLeases(t *testing.T, calls []leaseCall) checking.Result {
 }
 
 func TestLeaseMutations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	t.Parallel()
 	illegal := 0
 	for seed, compared := uint64(0), uint64(0); compared < *leaseMutations; seed++ {

@@ -114,6 +114,9 @@ func anyHolds(all []hold, holds func(a, b hold, grantedFirst, wroteFirst bool) b
 }
 
 func TestMutationsOfLocks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	for checker, oracle := range map[string]func(a, b hold, grantedFirst, wroteFirst bool) bool{
 		"mutex": func(a, b hold, grantedFirst, wroteFirst bool) bool {
 			return max(a.from(), b.from()) < min(a.until(), b.until()) || wroteFirst && !grantedFirst

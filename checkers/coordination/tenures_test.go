@@ -161,6 +161,9 @@ func TestTenures(t *testing.T) {
 
 // The checkers agree with an oracle that examines every pair of tenures at every instant.
 func TestTenuresAgainstAnOracle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	found := map[bool]int{}
 	for seed := range uint64(1000) {
 		r := rand.New(rand.NewPCG(seed, 7))

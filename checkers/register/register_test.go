@@ -3,6 +3,7 @@ package register
 import (
 	"cmp"
 	"context"
+	"flag"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -13,7 +14,13 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if testing.Short() { // these tests are slow under the race detector
+		return
+	}
+	goleak.VerifyTestMain(m)
+}
 
 func at(call, ret int64, o Op) Op { o.Call, o.Return = call, ret; return o }
 

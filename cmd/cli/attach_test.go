@@ -19,6 +19,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/attach"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
@@ -81,20 +82,20 @@ logs) exec tail -n0 -F $n.log ;;
 esac
 `
 
-// launch starts the cluster in a new directory, and returns a file for --attach. The test must be [isolated].
+// launch starts the cluster in a new directory, and returns a file for --attach. The test must be [clitest.Isolated].
 func (d deployment) launch(t *testing.T, target string) (file string) {
 	dir := t.TempDir()
 	t.Setenv("SECRET", deploymentSecret)
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("no_proxy", "*")
-	writeProgram(t, filepath.Join(dir, "control"), fmt.Appendf(nil, control, cached(t, target), d.start))
+	clitest.WriteProgram(t, filepath.Join(dir, "control"), fmt.Appendf(nil, control, cached(t, target), d.start))
 	text := "cluster: other\nsecret_env: SECRET\n" + d.access + "nodes:\n"
 	for i := 1; i <= 3; i++ {
-		shell(t, "cd %s; ./control start n%d", dir, i)
+		clitest.Shell(t, "cd %s; ./control start n%d", dir, i)
 		text += fmt.Sprintf("  n%d: {client: '"+d.client+"'}\n", i, i)
 	}
 	t.Cleanup(func() {
-		shell(t, "cd %s; for n in n1 n2 n3; do ./control KILL $n; until ./control down $n; do :; done; done", dir)
+		clitest.Shell(t, "cd %s; for n in n1 n2 n3; do ./control KILL $n; until ./control down $n; do :; done; done", dir)
 	})
 	require.Eventually(t, func() bool { return exec.Command("sh", "-ec", "cd "+dir+"\n"+d.setUp).Run() == nil },
 		time.Minute, 200*time.Millisecond, "the cluster is set up")
@@ -117,16 +118,16 @@ faults:
 
 func TestAttach(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
-	needTools(t, "curl", "jq", "ps")
-	if os.Getenv(isolatedEnv) == "" {
+	clitest.NeedTools(t, "curl", "jq", "ps")
+	if os.Getenv(clitest.IsolatedEnv) == "" {
 		t.Parallel()
 	}
 	for target, d := range deployments {
 		t.Run(target, func(t *testing.T) {
-			if os.Getenv(isolatedEnv) == "" {
+			if os.Getenv(clitest.IsolatedEnv) == "" {
 				t.Parallel() // t.Setenv forbids it in the inner process
 			}
-			if isolated(t) {
+			if clitest.Isolated(t) {
 				d.test(t, target)
 			}
 		})
@@ -137,8 +138,8 @@ func (d deployment) test(t *testing.T, targetName string) {
 	file := d.launch(t, targetName)
 	dir, flags := filepath.Dir(file), "--target "+targetName+" --attach "+file
 	untouched := func(t *testing.T) {
-		require.Equal(t, "foreign\n", shell(t, "cd %s\n%s", dir, d.keys))
-		shell(t, "cd %s; for n in n1 n2 n3; do ./control paused $n && exit 1; ./control down $n && exit 1; done; true", dir)
+		require.Equal(t, "foreign\n", clitest.Shell(t, "cd %s\n%s", dir, d.keys))
+		clitest.Shell(t, "cd %s; for n in n1 n2 n3; do ./control paused $n && exit 1; ./control down $n && exit 1; done; true", dir)
 	}
 
 	t.Run("a run with faults", func(t *testing.T) {
@@ -146,7 +147,7 @@ func (d deployment) test(t *testing.T, targetName string) {
 		// It would also refuse them if autopilot took the paused server's vote, so the deployment turns that off.
 		args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags+" --workload register,append", "pause leader", "kill leader")
 		stdout, stderr := live(t, child.Valid, args...)
-		require.Regexp(t, `one leader +yes: \d terms? had a leader`, stdout)
+		require.Contains(t, resultsOf(t, stdout).Summary.Complete, "leader")
 		require.Contains(t, unwrapped(stdout), "only sunder's own keys")
 		require.NotContains(t, stdout+stderr, deploymentSecret)
 		require.NoError(t, filepath.WalkDir(filepath.Dir(lastPage(stdout)), func(path string, _ fs.DirEntry, err error) error {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,6 +24,10 @@ func TestMain(m *testing.M) {
 	netns.Arrive()
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		Main(Default())
+		return
+	}
+	flag.Parse()
+	if testing.Short() { // most tests start clusters, which are slow under the race detector
 		return
 	}
 	os.Unsetenv("COLUMNS")        // which would wrap the lines that tests look for

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -80,12 +81,12 @@ func TestDeepFaultsThroughForwardedPorts(t *testing.T) {
 	environment := append(os.Environ(), "DOCKER_HOST="+desktopEngine(t))
 	doctor := exec.Command(os.Args[0], "doctor", "--timeout", "1m")
 	doctor.Env = environment
-	require.Regexp(t, `(?m)^no   addresses `, liveProcess(t, doctor))
+	require.Regexp(t, `(?m)^no   addresses `, clitest.LiveProcess(t, doctor))
 
 	run := exec.Command(os.Args[0], slowElections.run(t, "--fleet docker --target etcd --speed 2 --verbose",
 		"power:torn n1", "failpoint:crash:raftBeforeSave n2", "clients:answers n3", "replace n1")...)
 	run.Env = environment
-	output := liveProcess(t, run)
+	output := clitest.LiveProcess(t, run)
 	require.Regexp(t, `wire +valid`, output)
 	require.Regexp(t, `stored +valid`, output)
 	require.NotContains(t, output, "did nothing")

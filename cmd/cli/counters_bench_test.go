@@ -1,4 +1,4 @@
-//go:build linux && nightly
+//go:build linux && release
 
 package cli
 

@@ -27,7 +27,7 @@ func TestServerConfigurations(t *testing.T) {
 	}
 }
 
-// Consul needs no tool for it. The nightly tier restores etcd.
+// Consul needs no tool for it. The release tier restores etcd.
 func TestConsulIsRestored(t *testing.T) {
 	needNamespaces(t, "consul")
 	t.Parallel()

@@ -11,10 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 func TestDoctorShowsAMistakeInATargetFile(t *testing.T) {
-	needTools(t, "python3")
+	clitest.NeedTools(t, "python3")
 	t.Setenv("TMPDIR", t.TempDir()) // the logs of a failed trial stay
 	text, err := os.ReadFile(theStore)
 	require.NoError(t, err)
@@ -48,7 +49,7 @@ for line in sys.stdin:
 `
 
 func TestDoctorPassesAMaelstromProgramThatUsesServices(t *testing.T) {
-	needTools(t, "python3")
+	clitest.NeedTools(t, "python3")
 	t.Parallel()
 	file := "maelstrom: lin-kv\nprogram: python3\narguments: [" + writeFile(t, "proxy.py", usesServices) + "]\n"
 	code, stdout, stderr := typed(t, "doctor", "--timeout", "1m", "--target", writeFile(t, "proxy.yaml", file))

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 // A dry run contacts nothing, so the examples can be used as they are.
@@ -41,7 +42,7 @@ func TestDryRuns(t *testing.T) {
 // contain $FAIL, and otherwise describes a pod with a stopped etcd.
 func TestTheStatefulSetScriptWhenKubectlFails(t *testing.T) {
 	bin := t.TempDir()
-	writeProgram(t, filepath.Join(bin, "kubectl"), []byte(`#!/bin/sh
+	clitest.WriteProgram(t, filepath.Join(bin, "kubectl"), []byte(`#!/bin/sh
 case "$*" in
 *"$FAIL"*) exit 1 ;;
 *hostNetwork*) printf %s "$HOST_NETWORK" ;;
@@ -96,7 +97,7 @@ func TestTheStatefulSetScriptSparesTheNode(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			writeProgram(t, filepath.Join(dir, "kubectl"), []byte(`#!/bin/sh
+			clitest.WriteProgram(t, filepath.Join(dir, "kubectl"), []byte(`#!/bin/sh
 case "$*" in
 *' exec '*)
 	for commands; do :; done
@@ -104,7 +105,7 @@ case "$*" in
 *containerID*) echo runtime://`+id+` ;;
 *nodeName}* | *Claim*) echo something ;;
 esac`))
-			writeProgram(t, filepath.Join(dir, "nsenter"), []byte("#!/bin/sh\necho $2"))
+			clitest.WriteProgram(t, filepath.Join(dir, "nsenter"), []byte("#!/bin/sh\necho $2"))
 			for pid, p := range c.processes {
 				proc := filepath.Join(dir, "proc", pid)
 				require.NoError(t, os.MkdirAll(filepath.Join(proc, "ns"), 0o755))

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 // exampleFiles maps the documentation's target files to the flags that they need, and to the checker of their reads.
@@ -26,7 +27,7 @@ const localReadAnomaly = `(?m)is not linearizable|^(Stale read|Non-monotonic rea
 
 // Each example is valid as it stands, and invalid when its nodes answer reads from their own state.
 func TestDescribedExamples(t *testing.T) {
-	needTools(t, "python3")
+	clitest.NeedTools(t, "python3")
 	t.Parallel()
 	for example, c := range exampleFiles {
 		t.Run(example, func(t *testing.T) {
@@ -49,7 +50,7 @@ func TestDescribedExamples(t *testing.T) {
 
 func TestMisusedExamples(t *testing.T) {
 	t.Parallel()
-	needTools(t, "python3")
+	clitest.NeedTools(t, "python3")
 	code, stdout, stderr := typed(t, short(t, "--target", theStore, "--mix", "read=50,write=50", "--target-flag", "reads=loacl")...)
 	require.Equal(t, child.Error, code, "%s%s", stdout, stderr)
 	require.Contains(t, stderr, "invalid choice: 'loacl'", "the last words of the node")

@@ -1,4 +1,4 @@
-//go:build linux && nightly
+//go:build linux && release
 
 package cli
 
@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -50,7 +51,7 @@ func compareThroughput(b *testing.B, fleets map[string]string) {
 
 // BenchmarkSSH compares the throughput of etcd on three hosts with that in the netns fleet.
 func BenchmarkSSH(b *testing.B) {
-	if isolated(b) {
+	if clitest.Isolated(b) {
 		compareThroughput(b, map[string]string{"ssh": "--hosts " + newLab(b), "netns": "--fleet netns"})
 	}
 }

@@ -1,9 +1,8 @@
-//go:build linux && (integration || nightly)
+//go:build linux && (integration || release)
 
 package cli
 
 import (
-	"flag"
 	"fmt"
 	"net"
 	"os"
@@ -16,74 +15,31 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
-
-const isolatedEnv = "SUNDER_TEST_ISOLATED"
-
-// isolated reports whether a test runs in its own network, mount and PID namespaces. If not, it repeats the test in
-// new ones, and the caller returns. The test then reaches only what it creates, and leaves no process behind.
-func isolated(t testing.TB) bool {
-	if os.Getenv(isolatedEnv) != "" {
-		shell(t, "ip link set lo up && mount -t tmpfs tmpfs /run")
-		return true
-	}
-	if os.Getuid() != 0 {
-		missing(t, "sshd and its namespaces need root")
-	}
-	needTools(t, "unshare", "ip")
-	name := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
-	args := []string{"--net", "--pid", "--mount-proc", "--kill-child", os.Args[0], "-test.v", "-test.run=" + name}
-	b, benchmark := t.(*testing.B)
-	if benchmark {
-		args = append(args, "-test.run=^$", "-test.benchtime=1x", "-test.bench="+name)
-	}
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") {
-			args = append(args, "-"+f.Name+"="+f.Value.String())
-		}
-	})
-	cmd := exec.CommandContext(t.Context(), "unshare", args...)
-	cmd.Env = append(os.Environ(), isolatedEnv+"=1")
-	output, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(output))
-	if benchmark {
-		fmt.Print(string(output))
-		b.SkipNow() // the figures are those of the inner process
-	}
-	require.Contains(t, string(output), "--- PASS: "+t.Name())
-	t.Log(string(output))
-	return false
-}
-
-// shell runs a script, which must succeed, and returns its output.
-func shell(t testing.TB, format string, args ...any) string {
-	t.Helper()
-	output, err := exec.Command("sh", "-ec", fmt.Sprintf(format, args...)).CombinedOutput()
-	require.NoError(t, err, string(output))
-	return string(output)
-}
 
 // labHosts are the network namespaces of [newLab], and their names for ssh.
 var labHosts = []string{"h1", "h2", "h3"}
 
 // newLab creates three hosts on a bridge, each with an sshd and a firewall rule of its own. They share a home directory,
-// and print half a line at login. It returns a file for --hosts. The test must be [isolated].
+// and print half a line at login. It returns a file for --hosts. The test must be [clitest.Isolated].
 func newLab(t testing.TB) (hostsFile string) {
 	const sshd = "/usr/sbin/sshd"
-	needTools(t, sshd, "ssh", "ssh-keygen", "nft")
+	clitest.NeedTools(t, sshd, "ssh", "ssh-keygen", "nft")
 	dir := t.TempDir()
 	write := func(name, format string, args ...any) string {
 		path := filepath.Join(dir, name)
 		require.NoError(t, os.WriteFile(path, fmt.Appendf(nil, format, args...), 0o600))
 		return path
 	}
-	shell(t, `cd %s; mkdir /run/sshd; ssh-keygen -qt ed25519 -N '' -f user; ssh-keygen -qt ed25519 -N '' -f host
+	clitest.Shell(t, `cd %s; mkdir /run/sshd; ssh-keygen -qt ed25519 -N '' -f user; ssh-keygen -qt ed25519 -N '' -f host
 		echo "* $(cat host.pub)" >known
 		ip link add lab type bridge; ip addr add 192.0.2.254/24 dev lab; ip link set lab up`, dir)
 	aliases, hosts := "", ""
 	for i, h := range labHosts {
 		addr := fmt.Sprintf("192.0.2.%d", i+1)
-		shell(t, `mkdir -p %[3]s/home; ip netns add %[1]s; ip link add %[1]s type veth peer name eth0 netns %[1]s
+		clitest.Shell(t, `mkdir -p %[3]s/home; ip netns add %[1]s; ip link add %[1]s type veth peer name eth0 netns %[1]s
 			ip link set %[1]s master lab up; ip -n %[1]s addr add %[2]s/24 dev eth0
 			ip -n %[1]s link set eth0 up; ip -n %[1]s link set lo up
 			ip netns exec %[1]s nft 'add table ip own; add chain ip own input { type filter hook input priority 0; };
@@ -116,10 +72,10 @@ func awaitListener(t testing.TB, addr string) {
 
 // firewalls returns the rules of all hosts of the lab.
 func firewalls(t testing.TB) string {
-	return shell(t, "for h in %s; do ip netns exec $h nft list ruleset; done", strings.Join(labHosts, " "))
+	return clitest.Shell(t, "for h in %s; do ip netns exec $h nft list ruleset; done", strings.Join(labHosts, " "))
 }
 
-// processes returns the IDs of the processes whose command line matches. In an [isolated] test, it has started them all.
+// processes returns the IDs of the processes whose command line matches. In an [clitest.Isolated] test, it has started them all.
 func processes(t testing.TB, pattern string) (ids []int) {
 	paths, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	require.NoError(t, err)

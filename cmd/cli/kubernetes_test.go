@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 // manifest has the fields of the example Jobs that depend on sunder.
@@ -70,7 +71,7 @@ func TestKubernetesScoreJobs(t *testing.T) {
 // The CronJob's script runs with a stand-in for sunder, whose merge finds a violation in the nights that are named so.
 func TestKubernetesNightScript(t *testing.T) {
 	results, bin := t.TempDir(), t.TempDir()
-	writeProgram(t, filepath.Join(bin, "sunder"), []byte(`#!/bin/sh
+	clitest.WriteProgram(t, filepath.Join(bin, "sunder"), []byte(`#!/bin/sh
 echo "$1"
 case "$1 $2" in suite*) exit 2 ;; merge*/violated*) exit 1 ;; merge*/refused*) exit 254 ;; esac`))
 	shard := func(job string, index int) (code int, calls []string) {

@@ -2,9 +2,9 @@ package cli
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -69,24 +70,10 @@ const staleReads = "--canaries --fail-fast"
 // whether the values alone prove it. If a later key has a worse anomaly, the line describes that one.
 const notLinearizable = `linear +invalid +key \S+( is not linearizable| contradicts its versions|: )`
 
-// starvedRun matches the summary of a run that has no verdict because the machine was busy.
-var starvedRun = regexp.MustCompile(`(?m)^UNKNOWN  .*; the machine was starved`)
-
-// retryStarved calls run, and once more if the verdict was unknown on a starved machine. Any other outcome is final.
-func retryStarved(t *testing.T, run func() (code int, output string)) (code int, output string) {
-	t.Helper()
-	code, output = run()
-	if code == child.Unknown && starvedRun.MatchString(output) {
-		t.Logf("retrying once, because the machine was busy:\n%s", output)
-		return run()
-	}
-	return code, output
-}
-
 // live runs a command line that starts a cluster, and requires an exit code.
 func live(t *testing.T, want int, args ...string) (stdout, stderr string) {
 	t.Helper()
-	code, output := retryStarved(t, func() (code int, output string) {
+	code, output := clitest.RetryStarved(t, func() (code int, output string) {
 		code, stdout, stderr = typed(t, args...)
 		return code, stdout + stderr
 	})
@@ -96,6 +83,19 @@ func live(t *testing.T, want int, args ...string) (stdout, stderr string) {
 		t.Fatalf("%s\nexit code %d, want %d\n%s", output, code, want, strings.Join(notValid.FindAllString(output, -1), "\n"))
 	}
 	return stdout, stderr
+}
+
+// untilFound runs a command line with a planted bug until the bug shows. The time limit only ends a test that fails.
+func untilFound(t *testing.T, args ...string) (stdout, stderr string) {
+	t.Helper()
+	return live(t, child.Invalid, append(args, "--fail-fast", "--time-limit", "3m")...)
+}
+
+// resultsOf reads results.json of the run that printed some output.
+func resultsOf(t *testing.T, output string) (results storedResults) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal(storedBytes(t, filepath.Dir(lastPage(output)), reports.ResultsFile), &results))
+	return results
 }
 
 // notValid matches a row of the summary whose verdict is not valid, with its continuation lines.
@@ -112,28 +112,6 @@ func logNodes(t *testing.T, dir string) {
 	}
 }
 
-func TestOnlyStarvedRunsAreRetried(t *testing.T) {
-	const starved = "  raft/register/mix seed 1; the machine was starved: others used 60 % of its processors\n"
-	for name, c := range map[string]struct {
-		code   int
-		output string
-		runs   int
-	}{
-		"unknown on a busy machine": {child.Unknown, "progress unknown\nUNKNOWN" + starved, 2},
-		"unknown on a quiet one":    {child.Unknown, "UNKNOWN  raft/register/mix seed 1\n", 1},
-		"invalid":                   {child.Invalid, "INVALID" + starved, 1},
-		"valid":                     {child.Valid, "VALID" + starved, 1},
-		"error":                     {child.Error, "UNKNOWN" + starved, 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			runs := 0
-			code, _ := retryStarved(t, func() (int, string) { runs++; return c.code, c.output })
-			require.Equal(t, c.code, code)
-			require.Equal(t, c.runs, runs)
-		})
-	}
-}
-
 // lastPage returns the path of the report that a run printed.
 func lastPage(stdout string) string {
 	for line := range strings.Lines(stdout) {
@@ -142,18 +120,4 @@ func lastPage(stdout string) string {
 		}
 	}
 	return ""
-}
-
-// liveProcess runs a copy of cmd, which starts a cluster, requires the verdict valid, and returns its output.
-func liveProcess(t *testing.T, cmd *exec.Cmd) string {
-	t.Helper()
-	code, output := retryStarved(t, func() (int, string) {
-		attempt := exec.CommandContext(t.Context(), cmd.Path, cmd.Args[1:]...)
-		attempt.Env, attempt.SysProcAttr = cmd.Env, cmd.SysProcAttr
-		output, err := attempt.CombinedOutput()
-		require.NotNil(t, attempt.ProcessState, err)
-		return attempt.ProcessState.ExitCode(), string(output)
-	})
-	require.Equal(t, child.Valid, code, output)
-	return output
 }

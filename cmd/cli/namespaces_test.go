@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
@@ -37,7 +38,7 @@ func TestServersInNamespaces(t *testing.T) {
 			t.Parallel()
 			cmd := exec.Command(os.Args[0], slowFailovers.run(t, "--target "+target, "kill leader", "isolate leader")...)
 			cmd.Env = append(os.Environ(), "DOCKER_HOST=unix:///nowhere/docker.sock")
-			output := liveProcess(t, cmd)
+			output := clitest.LiveProcess(t, cmd)
 			require.Contains(t, strings.Split(output, "\n")[0], "(fleet netns)")
 			require.Equal(t, 1, strings.Count(output, "Testing "+target), "only the outer process prints it")
 			require.FileExists(t, lastLine(output))
@@ -97,7 +98,7 @@ func TestAsAPlainUser(t *testing.T) {
 	program := filepath.Join(dir, "sunder")
 	content, err := os.ReadFile(os.Args[0])
 	require.NoError(t, err)
-	writeProgram(t, program, content)
+	clitest.WriteProgram(t, program, content)
 	for at := dir; at != os.TempDir() && at != "/"; at = filepath.Dir(at) {
 		require.NoError(t, os.Chmod(at, 0o755))
 	}
@@ -107,7 +108,7 @@ func TestAsAPlainUser(t *testing.T) {
 	cmd := exec.Command(program, short(t, "-o", out, "--target", "raft", "--fleet", "netns", "--nodes", "3")...)
 	cmd.Env = append(os.Environ(), "HOME="+out)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-	info, err := os.Stat(lastLine(liveProcess(t, cmd)))
+	info, err := os.Stat(lastLine(clitest.LiveProcess(t, cmd)))
 	require.NoError(t, err)
 	require.EqualValues(t, nobody, info.Sys().(*syscall.Stat_t).Uid)
 }
@@ -151,7 +152,7 @@ func TestBuild(t *testing.T) {
 // A cluster in namespaces is reachable with the command that sunder prints.
 func TestInteractiveClusterInNamespaces(t *testing.T) {
 	needNamespaces(t)
-	needTools(t, "nsenter", "pgrep", "python3")
+	clitest.NeedTools(t, "nsenter", "pgrep", "python3")
 	out := t.TempDir()
 	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--fleet", "netns")
 	require.Zero(t, code, said)

@@ -1,11 +1,10 @@
-//go:build integration || nightly
+//go:build integration || release
 
 package cli
 
 import (
 	"errors"
 	"io"
-	"os"
 	"os/exec"
 	"runtime"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
@@ -21,21 +21,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/programs"
 )
 
-// missing skips a test whose prerequisite is missing. In CI it fails the test instead.
-func missing(t testing.TB, format string, args ...any) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatalf(format, args...)
-	}
-	t.Skipf(format, args...)
-}
-
-// needContainers requires a container engine and the targets' images. See missing.
+// needContainers requires a container engine and the targets' images. See [clitest.Missing].
 func needContainers(t *testing.T, servers ...string) {
 	t.Helper()
 	engine, err := docker.Connect(t.Context())
 	if err != nil {
-		missing(t, "no container engine: %v", err)
+		clitest.Missing(t, "no container engine: %v", err)
 	}
 	defer engine.Close()
 	for _, name := range servers {
@@ -43,7 +34,7 @@ func needContainers(t *testing.T, servers ...string) {
 		require.NoError(t, err)
 		if entry.Installed {
 			if _, err := entry.Files(); err != nil {
-				missing(t, "%v", err)
+				clitest.Missing(t, "%v", err)
 			}
 			continue
 		}
@@ -53,22 +44,22 @@ func needContainers(t *testing.T, servers ...string) {
 		_, ours, err := engine.HasImage(t.Context(), built)
 		require.NoError(t, err)
 		if !official && !ours {
-			missing(t, "no image of %s: sunder images build %[1]s", name)
+			clitest.Missing(t, "no image of %s: sunder images build %[1]s", name)
 		}
 	}
 }
 
-// needNamespaces requires a working netns fleet and the targets' programs. See missing.
+// needNamespaces requires a working netns fleet and the targets' programs. See [clitest.Missing].
 func needNamespaces(t *testing.T, servers ...string) {
 	t.Helper()
 	options := Default().parts(pflag.NewFlagSet("", pflag.ContinueOnError))
 	if err := options.FleetOptions["netns"].Available(t.Context(), provider.Config{}); err != nil {
-		missing(t, "no netns fleet: %v", err)
+		clitest.Missing(t, "no netns fleet: %v", err)
 	}
 	for _, name := range servers {
 		_, versions, entry, err := Default().targets().Find(name)
 		if errors.Is(err, targetset.ErrExampleNotInstalled) {
-			missing(t, "%v", err)
+			clitest.Missing(t, "%v", err)
 		}
 		require.NoError(t, err)
 		if Default().targets().IsFile(name) {
@@ -76,14 +67,14 @@ func needNamespaces(t *testing.T, servers ...string) {
 		}
 		if entry.Installed {
 			if _, err := entry.Files(); err != nil {
-				missing(t, "%v", err)
+				clitest.Missing(t, "%v", err)
 			}
 			continue
 		}
 		_, there, err := programs.Cached(entry.Source(versions[0]), runtime.GOARCH)
 		require.NoError(t, err)
 		if !there {
-			missing(t, "no program of %s: sunder build %s", name, name)
+			clitest.Missing(t, "no program of %s: sunder build %s", name, name)
 		}
 	}
 }
@@ -105,16 +96,6 @@ func openDocker(t testing.TB, target string) (node.Fleet, map[string]string) {
 	})
 	require.NoError(t, err)
 	return f, facts
-}
-
-// needTools requires that programs are installed. See missing.
-func needTools(t testing.TB, programs ...string) {
-	t.Helper()
-	for _, program := range programs {
-		if _, err := exec.LookPath(program); err != nil {
-			missing(t, "%v", err)
-		}
-	}
 }
 
 // ours returns a run's remaining containers, networks and volumes.

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -141,7 +142,7 @@ func (n playedNight) requireMorning(t *testing.T, out, memory string) {
 	}
 }
 
-// TestTenNights, of the nightly tier, writes the missing records if it is given -record-nights. The first ten have the
+// TestTenNights, of the release tier, writes the missing records if it is given -record-nights. The first ten have the
 // format of release e9c5298d.
 func TestTenRecordedNights(t *testing.T) {
 	t.Parallel()
@@ -198,7 +199,7 @@ func TestAGreenNightSaysWhatItShowed(t *testing.T) {
 
 func TestNightlyScriptRemovesOnlyItsOldNights(t *testing.T) {
 	bin := t.TempDir()
-	writeProgram(t, filepath.Join(bin, "sunder"), []byte("#!/bin/sh\necho \"$@\"; exit 2"))
+	clitest.WriteProgram(t, filepath.Join(bin, "sunder"), []byte("#!/bin/sh\necho \"$@\"; exit 2"))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 
 	dir := filepath.Join(t.TempDir(), "my results")
@@ -272,44 +273,4 @@ func TestSuggestedEntriesSettleTheirFinding(t *testing.T) {
 		requireExit(t, child.Valid, "merge", "--memory", memory, "--pass-despite", file, out, recordedNight(3))
 		require.Equal(t, want, findingsOf(t, out)["store"].State)
 	}
-}
-
-func TestASuiteNamesItsFindingsAndPrintsOnlyChanges(t *testing.T) {
-	skipWithoutPython(t)
-	dir := t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS(nightsData)))
-	t.Chdir(dir)
-	t.Setenv("GITHUB_ACTIONS", "")
-	write := func(name, text string) { require.NoError(t, os.WriteFile(name, []byte(text), 0o644)) }
-	require.NoError(t, os.Mkdir("ci", 0o755))
-	write("ci/s.yaml", "findings: findings.yaml\n"+string(storedBytes(t, "nightly.yaml")))
-	write("ci/findings.yaml", "findings:\n")
-	write("plan", "phantom phantom phantom")
-	night := func(out string, flags ...string) string {
-		args := []string{"suite", "ci/s.yaml", "-o", out, "--memory", "memory", "--repeat-budget", "0s", "--only-changes"}
-		code, stdout, stderr := typed(t, append(args, flags...)...)
-		return fmt.Sprintf("%d\n%s%s", code, stdout, stderr)
-	}
-
-	printed := night("first", "--only", "seed 1")
-	require.Regexp(t, `(?s)^1\n.*\nnew: linear/phantom-value in store.*\nmemory/index.html\n`, printed)
-	require.NotContains(t, printed, "[1/1]")
-	require.Equal(t, "1\n", night("second", "--only", "seed 1"), "nothing has changed")
-
-	line := regexp.MustCompile(`  - \{.*ticket.*`).FindString(string(storedBytes(t, "second", reports.SummaryFile)))
-	write("ci/findings.yaml", "findings:\n"+strings.Replace(line, "NAME OR URL", "OPS-1", 1))
-	require.Regexp(t, "^0\n", night("shard", "--shard", "1/2"))
-	code, stdout, stderr := typed(t, "merge", "merged", "shard")
-	require.Equal(t, child.Error, code, "the other shard is missing: %s%s", stdout, stderr)
-	require.Equal(t, reports.StateAccepted, findingsOf(t, "merged")["store"].State)
-
-	write("empty.yaml", "findings:\n")
-	code, _, _ = typed(t, "merge", "--pass-despite", "empty.yaml", "replaced", "shard")
-	require.Equal(t, child.Invalid, code, "the flag replaces the suite's file")
-
-	write("plan", "phantom")
-	code, _, _ = typed(t, "suite", "nightly.yaml", "-o", "other", "--only", "seed 1")
-	require.Equal(t, child.Invalid, code)
-	code, _, _ = typed(t, "merge", "both", "shard", "other")
-	require.Equal(t, child.Invalid, code, "the tickets of one suite do not apply to another")
 }

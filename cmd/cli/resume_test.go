@@ -3,37 +3,16 @@ package cli
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
-	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
-
-// killWhen starts a command, and kills it and its runs once a condition holds.
-func killWhen(t *testing.T, condition func() bool, args ...string) {
-	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-	require.NoError(t, cmd.Start())
-	require.Eventually(t, condition, 5*time.Minute, 10*time.Millisecond)
-
-	require.NoError(t, cmd.Process.Signal(syscall.SIGSTOP))
-	children, _ := exec.Command("pgrep", "-P", strconv.Itoa(cmd.Process.Pid)).Output() // it fails if there are none
-	for word := range strings.FieldsSeq(string(children)) {
-		pid, err := strconv.Atoi(word)
-		require.NoError(t, err)
-		require.NoError(t, syscall.Kill(pid, syscall.SIGKILL))
-	}
-	require.NoError(t, cmd.Process.Kill())
-	require.ErrorContains(t, cmd.Wait(), "killed")
-}
 
 // The suite dies while only the history has the violation.
 func TestAKilledSuiteKeepsItsViolation(t *testing.T) {
@@ -42,7 +21,7 @@ func TestAKilledSuiteKeepsItsViolation(t *testing.T) {
 flags: {time-limit: 10m, rate: 300, nodes: 1, profile: fixed, bug: cas-unchecked}
 runs: [{fleet: local, nemesis: none, expect: "invalid:log"}]`)
 	out := filepath.Join(t.TempDir(), "out")
-	killWhen(t, func() bool {
+	clitest.KillWhen(t, func() bool {
 		text, _ := os.ReadFile(filepath.Join(out, "latest", history.File)) // it appears with the run
 		return bytes.Contains(text, []byte(`"f":"finding"`))
 	}, "suite", file, "-o", out, "--resume")

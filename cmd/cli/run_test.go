@@ -72,11 +72,11 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	t.Parallel()
 	for bug, args := range map[string][]string{
 		"stale-read":    untilStale.run(t, staleReads, "isolate leader"),
-		"cas-unchecked": short(t, "--nemesis", "none", "--fail-fast"),
+		"cas-unchecked": short(t, "--nemesis", "none"),
 	} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
-			stdout, _ := live(t, child.Invalid, append(args, "--bug", bug)...)
+			stdout, _ := untilFound(t, append(args, "--bug", bug)...)
 			require.Regexp(t, notLinearizable, stdout)
 			require.Contains(t, stdout, "INVALID")
 			require.Contains(t, stdout, "\n    ! ", "the text picture")
@@ -95,7 +95,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 func TestRunJSONOutput(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
-	stdout, stderr := live(t, child.Invalid, short(t, "--format", "json", "--bug", "cas-unchecked", "--fail-fast", "--nemesis", "none", "-o", out)...)
+	stdout, stderr := untilFound(t, short(t, "--format", "json", "--bug", "cas-unchecked", "--nemesis", "none", "-o", out)...)
 	var got struct {
 		Dir     string
 		Verdict checking.Verdict

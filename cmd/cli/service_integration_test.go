@@ -26,8 +26,8 @@ func editedService(t *testing.T, file, old, replacement string) string {
 // The tutorial's mistake shows only in deleted keys, at a leader that has installed a snapshot.
 func TestARestoreThatMergesIsFound(t *testing.T) {
 	file := editedService(t, "fsm.go", "f.data = data", "maps.Copy(f.data, data)")
-	requireExit(t, child.Valid, "run", "--target", file, "--time-limit", "2m", "--seed", "1", "--fail-fast",
-		"--expect", "invalid:linear", "-o", t.TempDir())
+	stdout, _ := untilFound(t, "run", "--target", file, "--seed", "1", "-o", t.TempDir())
+	require.Contains(t, resultsOf(t, stdout).Summary.Violated, "linear")
 }
 
 func TestDoctorShowsAWrongRequestOfAnOperator(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/hostsfile"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
@@ -29,7 +30,7 @@ import (
 func TestSSH(t *testing.T) {
 	t.Parallel()
 	needNamespaces(t, "etcd")
-	if !isolated(t) {
+	if !clitest.Isolated(t) {
 		return
 	}
 	hosts := newLab(t)

@@ -53,7 +53,7 @@ func TestSuite(t *testing.T) {
 flags: {time-limit: 3s, rate: 300, min-rate: 5, nodes: 3, hold: 400ms, rest: 300ms}
 runs:
   - nemesis: none
-    flags: {bug: cas-unchecked, keys: 1}
+    flags: {bug: cas-unchecked, keys: 1, fail-fast: true, time-limit: 1m}
     expect: invalid
   - nemesis: none
     expect: invalid
@@ -68,7 +68,6 @@ runs:
 	require.Contains(t, stdout, "mine: 1 passed, 1 failed, 0 unknown, 1 errors, 0 not run")
 	require.Contains(t, stdout, "a violation was expected, and none was found")
 	require.Equal(t, filepath.Join(out, "index.html"), lastLine(stdout))
-	require.Contains(t, stderr, "bug=cas-unchecked keys=1 seed 1 (invalid, as expected)")
 	require.Contains(t, stderr, "::error title=raft/auto/register/none seed 1::failed: a violation was expected")
 	for _, path := range []string{summary, filepath.Join(out, "summary.md")} {
 		text, err := os.ReadFile(path)
@@ -85,6 +84,8 @@ runs:
 	}
 	s, err := reports.ReadSuite(out)
 	require.NoError(t, err)
+	require.Equal(t, reports.Passed, s.Outcomes[0].Status)
+	require.Contains(t, stderr, s.Outcomes[0].Name, "the progress names each run")
 	require.FileExists(t, filepath.Join(out, s.Outcomes[0].Dir, "report.html"))
 	require.Contains(t, s.Outcomes[2].Why, "does not serve")
 

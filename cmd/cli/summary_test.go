@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -12,24 +13,30 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 )
 
-func TestSummaryOfAValidRun(t *testing.T) {
-	dir := recorded(t, "raft-valid")
-	summary := unwrapped(requireExit(t, child.Valid, "check", dir))
-	require.Regexp(t, `^linearizable yes \(checked by linear\) one leader yes: .* faults 5 confirmed: .* `+
-		`writes reads found no acknowledged write lost outage longest 371ms without a successful write; `+
-		`failover median 237ms, max 255ms settings the target's test settings.* checkers 8 passed; `, summary)
-	// The history has 681 ok and 35 fail, of which 11 are mismatches.
-	require.Contains(t, summary, "calls 692 completed, 24 without effect, 1 indeterminate (cas, read, write)")
-	require.Contains(t, summary, "coverage 9 of 30 goals reached VALID raft/register/mix seed 1")
-	require.NotContains(t, summary, "linear valid")
-
-	verbose := unwrapped(requireExit(t, child.Valid, "check", dir, "--verbose"))
-	require.Contains(t, verbose, "linear valid")
-	require.Contains(t, verbose, "failover median 237ms, max 255ms (2 failovers in 5 faults")
-	require.Contains(t, verbose, "kill: median 220ms, max 220ms (1 failover in 2 faults)")
-	require.Contains(t, verbose, "cas 135 ok, 11 mismatch, 2 fail, 0 info")
-	require.Contains(t, verbose, "missed: ")
-	require.Regexp(t, `\(\d+\.\d\d s\)`, verbose)
+// The golden files have the wording of the summary, so that other tests can read results instead. The valid history has
+// 681 ok and 35 fail, of which 11 are mismatches. The story of the invalid one is about two leaders, so the proof of
+// its broken lease is not drawn.
+func TestGoldenSummaries(t *testing.T) {
+	checkTime := regexp.MustCompile(`\(\d+\.\d\d s\)`)
+	for name, c := range map[string]struct {
+		history, flag string
+		exit          int
+	}{
+		"valid":   {"raft-valid", "--verbose=false", child.Valid},
+		"verbose": {"raft-valid", "--verbose", child.Valid},
+		"invalid": {"redis-lease", "--verbose=false", child.Invalid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := recorded(t, c.history)
+			got := strings.ReplaceAll(requireExit(t, c.exit, "check", dir, c.flag), dir, "DIR")
+			got = checkTime.ReplaceAllString(got, "(0.00 s)")
+			golden := filepath.Join("testdata", "summary-"+name+".txt")
+			if *updateDocs {
+				require.NoError(t, os.WriteFile(golden, []byte(got), 0o644))
+			}
+			require.Equal(t, string(storedBytes(t, golden)), got, "if the change is intended, run make docs")
+		})
+	}
 }
 
 // A default run of etcd has the most to say. The four lines after the summary bring it to 20.
@@ -72,14 +79,6 @@ func TestSummaryOfAViolation(t *testing.T) {
 	require.Len(t, picture.FindAllString(summary, -1), 1)
 	require.Len(t, picture.FindAllString(requireExit(t, child.Invalid, "check", dir, "-v"), -1), 4,
 		"three keys, and one more with another anomaly")
-}
-
-// The story is about two leaders, so the proof of the broken lease is not drawn beside it.
-func TestASummaryDrawsOnlyTheProofOfItsStory(t *testing.T) {
-	summary := requireExit(t, child.Invalid, "check", recorded(t, "redis-lease"))
-	require.Contains(t, summary, "Two leaders at once: ")
-	require.NotContains(t, summary, "how its lease was broken")
-	require.Contains(t, summary, "--verbose and the report draw 1 further violation.")
 }
 
 func TestIntroduction(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build linux && (integration || nightly)
+//go:build linux && (integration || release)
 
 package cli
 

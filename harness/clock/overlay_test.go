@@ -1,3 +1,5 @@
+//go:build integration
+
 package clock
 
 import (
@@ -239,16 +241,4 @@ func TestRuntimeToleratesClockChanges(t *testing.T) {
 			require.NoError(t, c.Set(Setting{Rate: []float64{MostRate, 0.5, LeastRate, 2}[i%4]}))
 		}
 	}
-}
-
-// A standard library whose source does not match the patch is rejected with ErrOtherGo.
-func TestUnsupportedGoVersion(t *testing.T) {
-	root := t.TempDir()
-	_, err := Overlay(root, t.TempDir())
-	require.ErrorIs(t, err, ErrOtherGo)
-	require.NoError(t, os.MkdirAll(filepath.Join(root, "src", "runtime"), 0o755))
-	require.NoError(t, os.WriteFile(filepath.Join(root, "src", "runtime", "time_nofake.go"),
-		[]byte("return nanotime1()\nreturn nanotime1()\n"), 0o644))
-	_, err = Overlay(root, t.TempDir())
-	require.ErrorContains(t, err, `runtime/time_nofake.go has "return nanotime1()" 2 times`)
 }

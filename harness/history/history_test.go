@@ -104,6 +104,9 @@ func TestReadRefuses(t *testing.T) {
 
 // A killed controller may leave any prefix of its file. Every prefix must be readable, losing only the truncated line.
 func TestReadAcceptsEveryPrefix(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	var file bytes.Buffer
 	log := NewLog(&file, ticks())
 	for i := range 5 {

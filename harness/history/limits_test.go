@@ -37,6 +37,9 @@ func (e endless) Read(p []byte) (int, error) {
 }
 
 func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	const begin = `{"at":1,"process":0,"kind":"invoke","f":"write","value":`
 	long := strings.Repeat("0", 10_000)
 	calls := bytes.Repeat([]byte(begin+"1}\n"+`{"at":1,"process":0,"kind":"ok","f":"write"}`+"\n"), 1<<20/100)

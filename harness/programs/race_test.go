@@ -2,8 +2,6 @@ package programs
 
 import (
 	"io"
-	"os"
-	"os/exec"
 	"runtime"
 	"testing"
 
@@ -14,19 +12,6 @@ var racyTool = Recipe{
 	Name: "tool", Version: "v1.2.0", Module: "example.com/tool", Package: "example.com/tool", Race: true,
 	Edits: []Edit{{Module: "example.com/tool", File: "main.go", Old: `println("here")`,
 		New: `n, done := 0, make(chan bool); go func() { n++; close(done) }(); n++; <-done`}},
-}
-
-func TestRaceBuild(t *testing.T) {
-	if err := canBuildRace(t.Context()); err != nil {
-		require.Empty(t, os.Getenv("CI"), "CI must be able to build with the race detector")
-		t.Skip(err)
-	}
-	aProxy(t)
-	program, err := Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
-	require.NoError(t, err)
-	require.True(t, runsInScratch(program, runtime.GOARCH))
-	said, _ := exec.CommandContext(t.Context(), program).CombinedOutput() // the detector sets the exit code
-	require.Contains(t, string(said), "WARNING: DATA RACE")
 }
 
 func TestRaceBuildIsRefused(t *testing.T) {

@@ -72,6 +72,9 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestReadIsBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	path := filepath.Join(t.TempDir(), "f.yaml")
 	require.NoError(t, os.WriteFile(path, []byte("a: 1\n"), 0o600))
 	text, err := Read(path)

@@ -28,6 +28,9 @@ func TestConfigNesting(t *testing.T) {
 }
 
 func TestConfigBlocksAreMerged(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	given, err := parseConfig("a b { c = 1 }\na { d = [1] }\na { d = [2] }\ne = [{f = true}]")
 	require.NoError(t, err)
 	require.Equal(t, deploy.Tree{

@@ -150,10 +150,11 @@ func TestAPickyStoreRunsWithoutAScript(t *testing.T) {
 		Dir: t.TempDir(),
 	})
 	require.NoError(t, err)
-	require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
+	if o.Summary.Reason != checking.TestedTooLittle { // which a busy machine can cause in so short a run
+		require.Equal(t, checking.Valid, o.Verdict, o.Summary.Why)
+	}
 	require.NotContains(t, o.Summary.Why, "exited unexpectedly")
 	require.NotContains(t, o.Summary.Why, "never succeeded")
-	t.Log(o.Verdict, o.Summary.Why)
 }
 
 func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {

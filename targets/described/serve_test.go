@@ -25,8 +25,9 @@ func TestLocksUnderGoTest(t *testing.T) {
 		Dir: t.TempDir(),
 	})
 	require.NoError(t, err, "the run ends early unless every companion is ready and has reached the cluster")
-	require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why) // a busy machine may leave it unknown
-	t.Log(o.Verdict, o.Summary.Why)
+	if o.Summary.Reason != checking.TestedTooLittle { // which a busy machine can cause in so short a run
+		require.Equal(t, checking.Valid, o.Verdict, o.Summary.Why)
+	}
 }
 
 func TestCompanionsGetTheDescriptionAsTheTestChangedIt(t *testing.T) {

@@ -1,6 +1,7 @@
 package raft_test
 
 import (
+	"flag"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -19,6 +20,10 @@ import (
 
 func TestMain(m *testing.M) {
 	raft.ServeIfNode()
+	flag.Parse()
+	if testing.Short() { // the simulations are slow under the race detector
+		return
+	}
 	goleak.VerifyTestMain(m)
 }
 

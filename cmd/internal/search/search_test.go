@@ -400,6 +400,9 @@ func TestAnotherServerInheritsNoFinding(t *testing.T) {
 }
 
 func TestEveryExitIsListed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	out := t.TempDir()
 	const exits = record.MaxExamples + 2
 	result := finish(t, scripted(out, append(repeat("valid", 10*exits), repeat("node-exited", exits)...)...))

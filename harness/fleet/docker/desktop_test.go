@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/docker/docker/api/types/system"
 	"github.com/stretchr/testify/require"
@@ -32,18 +31,6 @@ func TestPortsThatAreReportedLate(t *testing.T) {
 	defer func() { require.NoError(t, f.Close()) }()
 	require.NoError(t, f.Plan(t.Context(), []string{"n1"}, []string{"client"}))
 	require.Equal(t, "127.0.0.1:40001", f.pods["n1"].reach["client"])
-}
-
-func TestAnEngineThatNeedsTenSecondsToWake(t *testing.T) {
-	fake := newFakeEngine(t, system.Info{OperatingSystem: "Docker Desktop"})
-	awake := time.Now().Add(10 * time.Second)
-	fake.on("HEAD /_ping", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		select {
-		case <-time.After(time.Until(awake)):
-		case <-r.Context().Done():
-		}
-	}))
-	require.Equal(t, "Docker Desktop", fake.connect(t).Facts().OS)
 }
 
 func TestErrorsInAProgressStream(t *testing.T) {

@@ -127,9 +127,10 @@ func TestPacketFaultsAreMeasured(t *testing.T) {
 	require.EqualValues(t, overtaken, did.Overtaken)
 
 	const rate = 500_000
+	began := time.Now()
 	a, did = with(node.Impairment{Rate: rate}, 972, often) // 1000 bytes with its headers
 	require.Len(t, a.order, sent)
-	took := a.times[sent-1].Sub(a.times[0]).Seconds()
-	require.InDelta(t, rate, 1000*(sent-1)/took, 0.1*rate)
-	require.Greater(t, did.Queued, uint64(sent/2))
+	// A busy machine can only make the link slower. TestRateLimitedLine checks the exact rate, without a real clock.
+	require.LessOrEqual(t, 1000*(sent-1)/a.times[sent-1].Sub(began).Seconds(), float64(rate))
+	require.Positive(t, did.Queued)
 }

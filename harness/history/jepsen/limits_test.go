@@ -22,6 +22,9 @@ func (r repeating) Read(p []byte) (int, error) {
 }
 
 func TestInputBeyondTheLimitsIsRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	endless := func(begin, again string) io.Reader { return io.MultiReader(strings.NewReader(begin), repeating(again)) }
 	fields := func(format string) (text string) {
 		for i := range limits.EventFields + 1 {

@@ -84,6 +84,9 @@ func (c *cluster) only(kind history.MessageType) (messages []history.Message) {
 func unsynced(m history.Message) bool { return m.Synced != nil && *m.Synced < m.Asked }
 
 func TestSteadyReplicationIsNotRecorded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	c := elected()
 	const rounds = 3 * tableSize / 2
 	for index := uint64(4); index < 4+rounds; index++ {

@@ -131,6 +131,9 @@ func TestReassembly(t *testing.T) {
 }
 
 func TestConnections(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow under the race detector")
+	}
 	vote := rpc(rpcRequestVote, map[string]any{"Term": 2})
 	for name, test := range map[string]struct {
 		play     func(l *link)

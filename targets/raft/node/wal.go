@@ -312,8 +312,8 @@ func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry
 	return durable.SyncDir(w.dir)
 }
 
-// preallocate pads the log, so that later records overwrite it and their syncs record no metadata. Many logs do that for
-// speed, and it is correct by itself. But the sync of an append would also have made the log's new name durable.
+// preallocate pads the log, so that later records overwrite it and their syncs record no metadata. Many logs do that
+// for speed, and it is correct by itself. But the sync of an append would also have made the log's new name durable.
 func (w *wal) preallocate() error {
 	const size = 256 << 10
 	end, err := w.file.Seek(0, io.SeekCurrent)
