@@ -17,7 +17,7 @@ settings: ## generated configurations, given to sunder and to each supported ser
 mutations: ## each checker of a safety property against its oracle, over 100,000 histories; 15,000 planted violations
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
 	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
-	$(GO) test ./checkers/internal/planting -violations 10000 -seed $(or $(SEED),1) -v -timeout 60m
+	$(GO) test -tags integration ./checkers/internal/planting -violations 10000 -seed $(or $(SEED),1) -v -timeout 60m
 	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -timeout 60m
 	GOGC=1000 $(GO) test ./checkers/consistency -run Mutations -mutations 100000 -set.histories 100000 -timeout 60m
 	GOGC=1000 $(GO) test ./checkers/coordination -run Mutations -mutations 100000 -lease.mutations 100000 -timeout 60m
