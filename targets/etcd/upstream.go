@@ -187,7 +187,7 @@ var upstreamBugs = []target.UpstreamBug{
 		ID: "etcd/lost-rename", Ref: unreported, Since: "v3.5.0", LastSeen: lastSeen, MinNodes: 2,
 		About:      "a member that loses power just after it has received a snapshot diverges, or cannot start",
 		Link:       "docs/project/findings.md#a-member-diverges-or-cannot-start-after-receiving-a-snapshot",
-		Signatures: append([]string{"state/diverged-state"}, databaseBehind...),
+		Signatures: append([]string{"state/diverged-state", "state/diverged-state/leases"}, databaseBehind...),
 		Trigger:    target.LostName + "*.snap.db", When: precondition.LostSnapshot,
 	},
 	{

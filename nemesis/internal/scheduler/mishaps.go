@@ -63,17 +63,11 @@ func interrupt(r *rand.Rand, role string) []step {
 	return []step{launch(by, role), sleep(r, 0.5, 3), surface(), heal(by, role)}
 }
 
-// interruptedSnapshot makes a follower need a snapshot. In most plays, either its first transfer fails halfway (Raft
-// §7), or it loses power just after it has replaced its files. The clients then pause, because the sync of any append
-// would make the new names durable too (Pillai et al., OSDI 2014).
+// interruptedSnapshot makes a follower need a snapshot. In most plays, its first transfer fails halfway (Raft §7).
 func interruptedSnapshot(r *rand.Rand) []step {
 	steps := trim(follower)(r)
-	switch r.IntN(5) {
-	case 0:
+	if r.IntN(4) == 0 {
 		return append(steps, heal(cutAway, follower), surface())
-	case 1, 2:
-		return slices.Concat(steps, []step{surface(), begin(idle, all), awaitEffect}, catchUp(follower)(r),
-			[]step{begin(powerOff, follower), heal(powerOff, follower), awaitUp(follower)})
 	}
 	return slices.Concat(steps, maybe(r, begin(slowIn, follower)),
 		[]step{heal(cutAway, follower), awaitLogged(history.ToldSendsSnapshot, follower)}, interrupt(r, follower))

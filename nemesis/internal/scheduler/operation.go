@@ -239,14 +239,25 @@ func catchUp(role string) scenario {
 	return func(r *rand.Rand) []step { return []step{heal(cutAway, role), awaitInstalled, sleep(r, 0.5, 1)} }
 }
 
-// awaitInstalled waits until some node has installed a snapshot.
-func awaitInstalled(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	const longest = 3 * time.Second // a node that is held may be unable to install it
-	timeouts := min(connectionTimeouts, float64(longest)/float64(electionTimeout(v)))
-	if v.Adapt { // its wait for a connection need not follow its failover time
-		timeouts = float64(longest) / float64(electionTimeout(v))
+// longestInstall is how long a step waits for a snapshot.
+const longestInstall = 3 * time.Second
+
+var snapshotInstalled = fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}
+
+// awaitInstalled waits until some node has installed a snapshot. It gives up early, because a node that is held may be
+// unable to install it.
+func awaitInstalled(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+	// A service's wait for a connection need not follow its failover time.
+	if v.Adapt || reconnection(v) > longestInstall {
+		return awaitInstalledPatiently(p, r, v)
 	}
-	return p.awaitCount(v, fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}, timeouts)
+	return p.awaitCount(v, snapshotInstalled, connectionTimeouts)
+}
+
+// awaitInstalledPatiently waits for the whole of [longestInstall]. Disks and TCP's timers keep their speed, however
+// short the election timeout is.
+func awaitInstalledPatiently(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
+	return p.awaitCount(v, snapshotInstalled, float64(longestInstall)/float64(electionTimeout(v)))
 }
 
 // awaitTrimmed waits until the cluster has applied more entries than it keeps in its log, but no longer than

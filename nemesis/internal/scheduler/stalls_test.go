@@ -19,7 +19,7 @@ type stalledRun struct {
 	stalls, probes int
 	lastStall      map[string]time.Duration // by member
 	lastBeside     time.Duration
-	stalled        time.Duration // the sum of the durations of the stalls
+	stalled        time.Duration // the time during which any member was stalled
 	beside         map[string]bool
 }
 
@@ -52,9 +52,6 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 			if healed && s.beside != nil {
 				require.NotContains(t, s.beside.foreign, f.ID, "it belongs to a scenario")
 			}
-			if healed && isStall(f) && !f.Changing {
-				run.stalled += v.Elapsed - f.Since
-			}
 			return healed
 		})
 		if m.Start != nil {
@@ -73,7 +70,11 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 			}
 			v.Standing = append(v.Standing, f)
 		}
-		v.Elapsed += max(m.Wait, time.Millisecond)
+		wait := max(m.Wait, time.Millisecond)
+		if slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return isStall(f) && !f.Changing }) {
+			run.stalled += wait
+		}
+		v.Elapsed += wait
 	}
 	return run
 }
@@ -84,7 +85,12 @@ func TestStallsGoAlongWithASearch(t *testing.T) {
 	run := runWithStalls(t, v, 200*time.Millisecond)
 	require.Greater(t, run.stalls, 20)
 	require.Greater(t, run.probes, 3)
-	require.Less(t, run.stalled.Minutes()/2, 2.5*stalledShare, "most of the run is free of them")
+	for turn := range uint64(20) {
+		other := v
+		other.Seed += turn * Turns
+		stalled := runWithStalls(t, other, 200*time.Millisecond).stalled
+		require.Less(t, stalled.Minutes()/2, 2.2*stalledShare, "about half of the run is free of them")
+	}
 	require.True(t, run.beside["kill"] || run.beside["power"], "%v", run.beside)
 	require.True(t, run.beside["partition"] || run.beside["move-leader"], "%v", run.beside)
 

@@ -27,6 +27,7 @@ func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
 	add(cuts && kills, 12, absence{snapshots: v.LogKept > 0, members: large && replaces}.scenario)
 	add(kills, 10, crashAtRest)
 	add(c.supports(v, "power"), 10, tornWrites)
+	add(c.supports(v, "power") && cuts && trimsLog(v), 10, powerAfterSnapshot)
 	add(len(c.singleErrors(v)) > 0, 10, errorsAmidOperations)
 	add(replaces, 12, replacements)
 	add(replaces && cuts && c.supports(v, "delay"), 8, unheardPromotion)
@@ -132,6 +133,16 @@ func tornWrites(r *rand.Rand) (steps []step) {
 		steps = append(steps, healAll, awaitUp(hit), awaitService, awaitLeader)
 	}
 	return steps
+}
+
+// powerAfterSnapshot cuts a follower's power just after it has replaced its files with a snapshot. The clients pause,
+// and the follower receives nothing more, because the sync of any append would make the new names durable too (Pillai
+// et al., OSDI 2014). The leadership moves first, because a leader that has sent a snapshot may keep its log.
+func powerAfterSnapshot(r *rand.Rand) []step {
+	return append(trim(follower, transfer(pivot), awaitLaunched(handOver, leader))(r),
+		surface(), begin(idle, all), awaitEffect, heal(cutAway, follower), awaitInstalledPatiently,
+		begin(deafen, follower), sleepFor(restTime), begin(powerOff, follower), heal(deafen, follower),
+		heal(powerOff, follower), awaitUp(follower), awaitRest())
 }
 
 // errorsAmidOperations gives a member one error while it serves, and mostly while it does something else too. Only

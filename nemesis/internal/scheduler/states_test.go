@@ -51,7 +51,7 @@ func searchView(n int) fault.View {
 }
 
 func TestStateScenarios(t *testing.T) {
-	for n, want := range map[int]int{3: 8, 4: 8, 5: 9, 7: 9} {
+	for n, want := range map[int]int{3: 9, 4: 9, 5: 10, 7: 10} {
 		v := searchView(n)
 		all := stateCandidates(builtIn().withExplicit(), v)
 		require.Len(t, all, want)
@@ -177,5 +177,36 @@ func TestANewcomerIsStrandedForSeconds(t *testing.T) {
 		moves, at := movesOf(t, strandedNewcomer, seed, searchView(3))
 		require.Equal(t, []string{"heal replace", "heal refuse"}, moves[2:])
 		require.GreaterOrEqual(t, at["heal refuse"]-at["heal replace"], 5*time.Second)
+	}
+}
+
+// After a silent cut, a snapshot may take many election timeouts to arrive.
+func TestThePowerFailsOnlyAfterALateSnapshot(t *testing.T) {
+	const late = 2 * time.Second
+	for seed := range uint64(20) {
+		r, v := rand.New(rand.NewPCG(seed, 1)), searchView(3)
+		v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}}
+		require.Less(t, reconnection(v), late)
+		p := newPlay(builtIn().withExplicit(), r, powerAfterSnapshot)
+		arrival, powerFailed := history.Never, history.Never
+		for id := 0; !p.isOver(); id++ {
+			if v.Elapsed >= arrival {
+				v.Events = map[fault.Trigger]uint64{snapshotInstalled: 1}
+			}
+			m, _ := p.next(r, v)
+			v.Standing = afterHealing(v, m.Heal).Standing
+			if m.Start != nil {
+				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
+				switch m.Start.Family {
+				case "idle":
+					arrival = v.Elapsed + late
+				case "power":
+					powerFailed = v.Elapsed
+				}
+			}
+			v.Elapsed += min(m.Wait, pollInterval)
+		}
+		require.Greater(t, powerFailed, arrival)
+		require.Less(t, powerFailed, history.Never)
 	}
 }
