@@ -2,6 +2,7 @@ package memory
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
@@ -313,4 +315,13 @@ func TestAStandInWithOtherSettingsClosesNothing(t *testing.T) {
 			require.Equal(t, c.want, n.night(recordtest.Run{Server: "raft@v1.0.1", Variant: c.variant}).Findings[0].State)
 		})
 	}
+}
+
+// parse returns the tickets of some lines of a file of findings.
+func parse(t *testing.T, lines ...string) []tracking.Ticket {
+	path := filepath.Join(t.TempDir(), "findings.yaml")
+	require.NoError(t, os.WriteFile(path, []byte("findings:\n"+strings.Join(lines, "\n")), 0o644))
+	var file checkflags.Accept
+	require.NoError(t, file.Set(path))
+	return file.Tickets()
 }

@@ -1,36 +1,25 @@
+//go:build integration
+
 package memory
 
 import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
-	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 var simSeeds = flag.Int("sim.seeds", 12, "number of seeds of TestSimulation")
-
-// parse returns the tickets of some lines of a file of findings.
-func parse(t *testing.T, lines ...string) []tracking.Ticket {
-	path := filepath.Join(t.TempDir(), "findings.yaml")
-	require.NoError(t, os.WriteFile(path, []byte("findings:\n"+strings.Join(lines, "\n")), 0o644))
-	var file checkflags.Accept
-	require.NoError(t, file.Set(path))
-	return file.Tickets()
-}
 
 // A bug is a bug of the simulated server, with what its owner has seen of it. That does not come from package tracking.
 type bug struct {
