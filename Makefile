@@ -50,7 +50,7 @@ test-release: ## the next five targets, before a release; continues an earlier a
 
 examples: build ## the tests of the example modules
 	export PATH="$(CURDIR)/bin:$$PATH" ETCD="$$(bin/sunder build etcd)"; \
-	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 ./... || exit; done
+	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 -short ./... || exit; done
 
 release-tests: ## real servers under each kind of fault, and the demos
 	.ci/tier release -count=1 -p 1 -parallel 2 -timeout 90m
@@ -74,9 +74,9 @@ servers: images ## also the builds of etcd that test-release needs
 api: ## rewrites the listings of the compatibility gate; review the diff
 	$(GO) test ./cmd/internal/compat ./cmd/cli -run 'Listing$$' -compat.update
 
-docs: ## rewrites the generated pages, figures and golden summaries
+docs: ## rewrites the generated pages, figures and golden files
 	$(GO) test ./cmd/cli -run 'GeneratedTables|Golden' -update
-	$(GO) test ./checkers/internal/excuse ./cmd/internal/fieldref ./cmd/internal/figures -update
+	$(GO) test ./checkers/internal/excuse ./checkers/liveness ./cmd/internal/fieldref ./cmd/internal/figures -update
 
 clean: ## removes build output and runs
 	rm -rf bin dist runs

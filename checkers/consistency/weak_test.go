@@ -136,7 +136,9 @@ func TestSequentialAgainstAnOracle(t *testing.T) {
 		got := checktest.Check(t, "sequential", sessionsOf(t, sessions...))
 		if interleaves(sessions, map[string]string{"x": "null", "y": "null"}) {
 			legal++
-			require.NotEqual(t, checking.Invalid, got.Verdict, "seed %d: %s", seed, got.Why)
+			if got.Verdict != checking.Valid { // a history may have no read to check
+				require.Equal(t, checking.TestedTooLittle, got.Reason, "seed %d: %s", seed, got.Why)
+			}
 		} else {
 			illegal++
 			if got.Verdict != checking.Invalid {

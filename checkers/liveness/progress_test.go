@@ -454,8 +454,8 @@ func TestAnUnconfirmedFaultHidesNoOtherReason(t *testing.T) {
 
 func TestMaintenanceIsCountedApart(t *testing.T) {
 	transfer := history.Fault{F: "move-leader", Confirmed: true}
-	require.Equal(t, "4 faults, of which 1 did nothing and did not count (3 took effect, including 2 orderly operations)",
-		describeFaults([]history.Fault{transfer, transfer, {F: "move-leader"}, {F: "kill", Confirmed: true}}))
+	faults := []history.Fault{transfer, transfer, {F: "move-leader"}, {F: "kill", Confirmed: true}}
+	requireGolden(t, "faults.txt", describeFaults(faults)+"\n")
 }
 
 func TestAReplacementOfTheOnlyVoter(t *testing.T) {

@@ -2,7 +2,12 @@ package liveness
 
 import (
 	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,55 +18,78 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// A healed cluster must serve within the timeout, unless the machine was starved.
-func TestRecovery(t *testing.T) {
-	good := passingRun()
-	r := checktest.Check(t, "recovery", good.history(t))
-	require.Equal(t, checking.Valid, r.Verdict)
-	require.Contains(t, r.Why, "after the last heal the first call succeeded within 0.000 s; the longest time without a success was 0.0")
+var update = flag.Bool("update", false, "rewrite the golden files")
+
+// requireGolden compares the wording of some results with a file in testdata.
+func requireGolden(t *testing.T, name, got string) {
+	t.Helper()
+	golden := filepath.Join("testdata", name)
+	if *update {
+		require.NoError(t, os.WriteFile(golden, []byte(got), 0o644))
+	}
+	want, err := os.ReadFile(golden)
+	require.NoError(t, err)
+	require.Equal(t, string(want), got, "if the change is intended, run make docs")
+}
+
+func TestAvailability(t *testing.T) {
+	r := checktest.Check(t, "recovery", passingRun().history(t))
 	var a Availability
 	require.NoError(t, json.Unmarshal(r.Attach[0].Data, &a))
 	require.Equal(t, 3, a.AfterFault.N)
 	require.Equal(t, 3, a.AfterHeal.N)
+	require.Less(t, a.Longest, 100*time.Millisecond)
+}
 
-	calm := passingRun()
-	calm.test.Nemesis, calm.faults = "none", nil
-	require.Contains(t, checktest.Check(t, "recovery", calm.history(t)).Why, "no fault was injected, and the first call succeeded after 0.000 s")
-
+// A healed cluster must serve within the timeout, unless the machine was starved.
+func TestRecovery(t *testing.T) {
 	starved := history.Machine{Idle: 0, Ours: 0.4, Others: 0.6}
-	for want, c := range map[string]struct {
+	var wording strings.Builder
+	for _, tt := range []struct {
+		name    string
 		spoil   func(*runSpec)
 		verdict checking.Verdict
+		reason  checking.Reason
 	}{
-		"the cluster does not serve: for 40.000 s after the last heal (6.000 s), with no partition and all members up, no call succeeded (--recover-timeout is 30s)": {
-			func(r *runSpec) { r.silent, r.recovers = 40*time.Second, false }, checking.Invalid},
-		"the cluster was slow to serve: the first call succeeded 40.000 s after the last heal": {
-			func(r *runSpec) { r.silent = 40 * time.Second }, checking.Invalid},
-		"--recover-timeout is 5s": {func(r *runSpec) { r.silent, r.test.RecoverWithin = 6*time.Second, 5*time.Second }, checking.Invalid},
-		"the cluster does not recover: 31.000 s after the last heal (6.000 s), with no partition and all members up, n2 knows no leader": {
-			func(r *runSpec) { r.recovers, r.why = false, "n2 knows no leader" }, checking.Invalid},
-		"but the machine was starved: others used 60 % of its processors, and 0 % was idle": {
-			func(r *runSpec) { r.recovers, r.why, r.machine = false, "n2 knows no leader", starved }, checking.Unknown},
-		"slow to recover: its members agreed on a leader 51.000 s after the last heal": {func(r *runSpec) { r.slow = 50 * time.Second }, checking.Invalid},
-		"the cluster accepts no writes: for 40.000 s after the last heal (6.000 s), with no partition and all members up, reads succeeded but none of 40 writes did (--recover-timeout is 30s)": {
-			func(r *runSpec) { r.stuck = 40 }, checking.Invalid},
-		"none of 39 writes did": { // since the first renewal
-			func(r *runSpec) { r.stuck, r.renews = 40, true }, checking.Invalid},
-		"none of 80 writes did": {
-			func(r *runSpec) { r.stuck, r.conflicts = 40, true }, checking.Invalid},
-		"reads succeeded but none of 20 writes did": {func(r *runSpec) { r.stuck = 20 }, checking.Unknown},
-		"the cluster does not recover":              {func(r *runSpec) { r.unserved, r.slow = true, 40*time.Second }, checking.Invalid},
-		"before the recovery timeout":               {func(r *runSpec) { r.recovers, r.test.RecoverWithin = false, time.Minute }, checking.Unknown},
-		"was never healed":                          {func(r *runSpec) { r.faults[1].unhealed = true }, checking.Unknown},
-		"not all members were up":                   {func(r *runSpec) { r.exit = "n1" }, checking.Unknown},
-		"nothing to recover":                        {func(r *runSpec) { r.loads = false }, checking.Unknown},
+		{"it recovers", func(*runSpec) {}, checking.Valid, ""},
+		{"no faults", func(r *runSpec) { r.test.Nemesis, r.faults = "none", nil }, checking.Valid, ""},
+
+		{"no call succeeds", func(r *runSpec) { r.silent, r.recovers = 40*time.Second, false }, checking.Invalid, ""},
+		{"a late first call", func(r *runSpec) { r.silent = 40 * time.Second }, checking.Invalid, ""},
+		{"a short timeout", func(r *runSpec) { r.silent, r.test.RecoverWithin = 6*time.Second, 5*time.Second }, checking.Invalid, ""},
+		{"no leader", func(r *runSpec) { r.recovers, r.why = false, "n2 knows no leader" }, checking.Invalid, ""},
+		{"a late leader", func(r *runSpec) { r.slow = 50 * time.Second }, checking.Invalid, ""},
+		{"no write succeeds", func(r *runSpec) { r.stuck = 40 }, checking.Invalid, ""},
+		{"only renewals succeed", func(r *runSpec) { r.stuck, r.renews = 40, true }, checking.Invalid, ""},
+		{"writes conflict", func(r *runSpec) { r.stuck, r.conflicts = 40, true }, checking.Invalid, ""},
+		{"no final reads", func(r *runSpec) { r.unserved, r.slow = true, 40*time.Second }, checking.Invalid, ""},
+
+		{
+			"no leader on a starved machine",
+			func(r *runSpec) { r.recovers, r.why, r.machine = false, "n2 knows no leader", starved },
+			checking.Unknown, checking.TestedTooLittle,
+		},
+		{"the load ends while writes fail", func(r *runSpec) { r.stuck = 20 }, checking.Unknown, checking.NotServing},
+		{
+			"the run ends before the timeout",
+			func(r *runSpec) { r.recovers, r.test.RecoverWithin = false, time.Minute },
+			checking.Unknown, checking.NotServing,
+		},
+		{"a fault stays", func(r *runSpec) { r.faults[1].unhealed = true }, checking.Unknown, checking.Undecided},
+		{"a member exits", func(r *runSpec) { r.exit = "n1" }, checking.Unknown, checking.NodeExited},
+		{"no load", func(r *runSpec) { r.loads = false }, checking.Unknown, checking.NotServing},
 	} {
-		spoilt := passingRun()
-		c.spoil(&spoilt)
-		r := checktest.Check(t, "recovery", spoilt.history(t))
-		require.Equal(t, c.verdict, r.Verdict, "%s: %s", want, r.Why)
-		require.Contains(t, r.Why, want)
+		run := passingRun()
+		tt.spoil(&run)
+		r := checktest.Check(t, "recovery", run.history(t))
+		require.Equal(t, tt.verdict, r.Verdict, "%s: %s", tt.name, r.Why)
+		require.Equal(t, tt.reason, r.Reason, "%s: %s", tt.name, r.Why)
+		if tt.verdict == checking.Invalid {
+			require.Equal(t, []string{"recovery/no-recovery"}, checktest.Signatures(r.Findings), tt.name)
+		}
+		fmt.Fprintf(&wording, "%s: %s\n", tt.name, r.Why)
 	}
+	requireGolden(t, "recovery.txt", wording.String())
 }
 
 // A busy machine explains a slow cluster. It explains a dead one only if the nodes or the clients could not run.

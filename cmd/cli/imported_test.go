@@ -67,7 +67,11 @@ func TestInitialValueHint(t *testing.T) {
 			}
 			require.Contains(t, stdout, "pass --initial "+c.hint+".")
 			code, stdout, _ = typed(t, append(args, "--initial", strings.Trim(c.hint, "'"))...)
-			require.Contains(t, []int{child.Valid, child.Unknown}, code, stdout)
+			want := child.Valid
+			if name == "eventual" { // it needs a read long after the last write
+				want = child.Unknown
+			}
+			require.Equal(t, want, code, stdout)
 		})
 	}
 }

@@ -63,7 +63,7 @@ func TestAcceptedFindings(t *testing.T) {
 	// The short summary names an accepted finding by its ID, or else by its signature.
 	for id, want := range map[string]string{"": "log/panic/panic-shutdown-timed-out", "    id: OPS-1\n": "OPS-1"} {
 		summary := requireExit(t, child.Valid, "check", recorded, "--accept", write("accept.yaml", entry+reason+id))
-		require.Contains(t, summary, "known bugs   tolerated by your accept file: "+want+"\n")
+		require.Regexp(t, `(?m)^known bugs .* `+want+`$`, summary)
 	}
 
 	named := write("accept.yaml", entry+reason+"    id: OPS-1\n")

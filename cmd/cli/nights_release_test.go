@@ -68,7 +68,7 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 
 	budget := "59s" // with a minute, the night would make reproducers, whose tries are not in the plan
 	if len(strings.Fields(n.repeats)) == 1 {
-		budget = "2s" // a run takes more than half of that
+		budget = "2s" // the load of a clean run lasts a second, so only one fits
 	}
 	if n.suite != "" && n.code == child.Valid {
 		budget = "5m"

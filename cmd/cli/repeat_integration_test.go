@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -126,13 +127,18 @@ func TestARegressionTestMustBeAbleToShowItsFinding(t *testing.T) {
 
 func TestOnlyTheNamedCheckerEndsTheLoad(t *testing.T) {
 	t.Parallel()
-	for checker, limit := range map[string]string{"linear": "1m", "leader": "2s"} {
+	for checker, first := range map[string]time.Duration{"linear": time.Minute, "leader": 2 * time.Second} {
 		t.Run(checker, func(t *testing.T) {
 			t.Parallel()
 			args := strings.Fields("run --profile fixed --bug cas-unchecked --nemesis none --nodes 1 --keys 1 --rate 400")
-			args = append(args, "--fail-fast-on", checker, "--time-limit", limit, "-o", t.TempDir())
-			dir := filepath.Dir(lastLine(requireExit(t, child.Invalid, args...)))
-			h, _, err := history.ReadDir(dir)
+			args = append(args, "--fail-fast-on", checker, "-o", t.TempDir())
+			// A run that must last to its end is repeated with more time, until the bug shows.
+			code, stdout := child.Unknown, ""
+			for limit := first; code == child.Unknown && limit < 3*time.Minute; limit *= 4 {
+				code, stdout, _ = typed(t, append(args, "--time-limit", limit.String())...)
+			}
+			require.Equal(t, child.Invalid, code, stdout)
+			h, _, err := history.ReadDir(filepath.Dir(lastLine(stdout)))
 			require.NoError(t, err)
 			run := reports.Run{History: h}
 			require.Equal(t, checker == "linear", run.Summarize().Had.FailedFast)

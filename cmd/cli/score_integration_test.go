@@ -5,6 +5,7 @@ package cli
 import (
 	"encoding/json"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,29 +14,45 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// Without faults, cas-unchecked is always found and forget-vote never is.
+// scoreWithoutFaults returns the command line of a score in which cas-unchecked shows, and forget-vote cannot.
+func scoreWithoutFaults(out, flags string) []string {
+	const profile = "fixed --nemesis none --nodes 3 --rate 400 --min-rate 5"
+	return append([]string{"score", "-o", out, "--seeds", "1", "--profile", profile}, strings.Fields(flags)...)
+}
+
+// statusesOf returns the status of each bug's run. The control run has no bug.
+func statusesOf(runs []score.Run) map[string]score.Status {
+	statuses := map[string]score.Status{}
+	for _, r := range runs {
+		statuses[r.Bug] = r.Status
+	}
+	return statuses
+}
+
+func TestAScoreFindsABug(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	stdout := requireExit(t, child.Valid, scoreWithoutFaults(out, "--bugs cas-unchecked --right 0 --time-limit 3m")...)
+	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
+	s, err := score.Read(out)
+	require.NoError(t, err)
+	require.Equal(t, map[string]score.Status{"cas-unchecked": score.Found}, statusesOf(s.Runs))
+}
+
 func TestScore(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
-	args := []string{
-		"score", "-o", out, "--bugs", "cas-unchecked,forget-vote", "--seeds", "1", "--right", "1",
-		"--profile", "fixed --nemesis none --nodes 3 --rate 400 --min-rate 5", "--time-limit", "2s",
-	}
+	args := scoreWithoutFaults(out, "--bugs forget-vote --right 1 --time-limit 2s")
 	code, stdout, stderr := typed(t, args...)
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
 	require.Contains(t, stderr, "the score will not record sunder's commit", "a test binary does not know its own")
-	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
 	require.Regexp(t, `forget-vote +found in  0 of 1 `, stdout)
 	require.Contains(t, stdout, "without a bug: 1 runs, 0 false alarms")
 	require.Equal(t, filepath.Join(out, score.HTMLFile), lastLine(stdout))
 	require.FileExists(t, lastLine(stdout))
 	first, err := score.Read(out)
 	require.NoError(t, err)
-	statuses := map[string]score.Status{}
-	for _, r := range first.Runs {
-		statuses[r.Bug] = r.Status
-	}
-	require.Equal(t, map[string]score.Status{"cas-unchecked": score.Found, "forget-vote": score.Missed, "": score.Passed}, statuses)
+	require.Equal(t, map[string]score.Status{"forget-vote": score.Missed, "": score.Passed}, statusesOf(first.Runs))
 
 	code, stdout, stderr = typed(t, append(args, "--format", "json")...)
 	require.Equal(t, child.Valid, code, stderr)

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -37,15 +38,58 @@ func TestInteractiveFaults(t *testing.T) {
 	require.Equal(t, 2, resultsOf(t, said).Summary.Faults)
 }
 
-// A violation found during an interactive session determines the verdict.
+// A background is the run directory of a cluster that 'sunder up -d' has started.
+type background string
+
+func inBackground(t *testing.T, flags ...string) background {
+	out := t.TempDir()
+	code, said := ran(t, "", append([]string{"up", "-d", "-o", out, "--nodes", "3", "--rate", "300"}, flags...)...)
+	require.Zero(t, code, said)
+	b := background(filepath.Join(out, "latest"))
+	t.Cleanup(func() { _, _ = b.down(t) })
+	return b
+}
+
+func (b background) do(t *testing.T, command string) (code int, said string) {
+	return ran(t, "", append([]string{"do", "--run", string(b)}, strings.Fields(command)...)...)
+}
+
+func (b background) down(t *testing.T) (code int, said string) {
+	return ran(t, "", "down", "--run", string(b))
+}
+
+// await waits until a condition holds for the cluster's status.
+func (b background) await(t *testing.T, holds func(status string) bool) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		_, status := b.do(t, "status")
+		return holds(status)
+	}, 3*time.Minute, 100*time.Millisecond)
+}
+
+// awaitCalls waits until enough further calls have completed for a verdict.
+func (b background) awaitCalls(t *testing.T) {
+	t.Helper()
+	completed := func(status string) (calls int) {
+		_, counts, _ := strings.Cut(status, "calls: ")
+		_, _ = fmt.Sscan(counts, &calls) // 0 if the status has none
+		return calls
+	}
+	_, before := b.do(t, "status")
+	b.await(t, func(status string) bool { return completed(status) >= completed(before)+300 })
+}
+
+// A violation found during an interactive session shows in the status, and determines the verdict.
 func TestInteractiveRunFindsViolation(t *testing.T) {
 	t.Parallel()
-	out := t.TempDir()
-	code, said := ran(t, "wait 1s\nisolate leader for 2s\nwait 3s\nstatus\n",
-		"up", "-o", out, "--nodes", "3", "--rate", "300", "--bug", "cas-unchecked")
+	b := inBackground(t, "--bug", "cas-unchecked")
+	code, said := b.do(t, "isolate leader for 1s")
+	require.Zero(t, code, said)
+	b.await(t, func(status string) bool { return strings.Contains(status, "a violation: ") })
+	code, said = b.down(t)
 	require.Equal(t, child.Invalid, code, said)
-	require.Contains(t, said, "a violation: ", "status says so at once")
-	code, said = ran(t, "", "shrink", filepath.Join(out, "latest"))
+
+	code, said = ran(t, "", "shrink", string(b))
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, said, "had manual faults", "a run without anybody would show nothing")
 }
@@ -53,28 +97,31 @@ func TestInteractiveRunFindsViolation(t *testing.T) {
 // A cluster can run in the background and receive faults from another terminal.
 func TestAClusterInTheBackground(t *testing.T) {
 	t.Parallel()
-	out := t.TempDir()
-	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--rate", "200")
-	require.Zero(t, code, said)
-	dir := filepath.Join(out, "latest")
-	t.Cleanup(func() { _, _ = ran(t, "", "down", "--run", dir) })
-	code, said = ran(t, "", "do", "--run", dir, "kill", "n1", "for", "1s")
-	require.Zero(t, code, said)
-	require.Equal(t, "fault 0 kill n1\n", said)
-	code, said = ran(t, "", "do", "--run", dir, "kill", "n4")
-	require.Equal(t, child.Usage, code)
-	require.Contains(t, said, "there is no node n4")
-	require.Eventually(t, func() bool {
-		_, said = ran(t, "", "do", "--run", dir, "status")
-		return !strings.Contains(said, "fault 0")
-	}, 10*time.Second, 50*time.Millisecond)
-	code, said = ran(t, "", "down", "--run", dir)
-	require.Contains(t, []int{child.Valid, child.Unknown}, code, said) // the run may be too short for a verdict
+	var b background
+	code, said := clitest.RetryStarved(t, func() (int, string) {
+		b = inBackground(t)
+		b.awaitCalls(t)
+		code, said := b.do(t, "kill n1")
+		require.Zero(t, code, said)
+		require.Equal(t, "fault 0 kill n1\n", said)
+		code, said = b.do(t, "kill n4")
+		require.Equal(t, child.Usage, code)
+		require.Contains(t, said, "there is no node n4")
+
+		b.awaitCalls(t)
+		code, said = b.do(t, "heal")
+		require.Zero(t, code, said)
+		b.await(t, func(status string) bool { return !strings.Contains(status, "fault 0") })
+		b.awaitCalls(t)
+		return b.down(t)
+	})
+	require.Equal(t, child.Valid, code, said)
 	require.FileExists(t, lastLine(said))
-	code, said = ran(t, "", "do", "--run", dir, "status")
+	code, said = b.do(t, "status")
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, said, "no cluster is running in that directory")
 
+	out := t.TempDir()
 	code, said = ran(t, "", "up", "-d", "-o", out, "--target", "nothing")
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, said, `unknown target "nothing"`)

@@ -191,7 +191,9 @@ func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
 			}
 			require.NoError(t, err)
 			require.Empty(t, notes.Exits)
-			require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why)
+			if o.Verdict != checking.Valid { // a busy machine may make too few calls in half a second
+				require.Equal(t, checking.TestedTooLittle, o.Summary.Reason, o.Summary.Why)
+			}
 			overview := fmt.Sprint(reports.Run{History: o.History, Results: o.Results}.Overview())
 			require.Regexp(t, `n2 exited while joining, and got 1 more start; n2 said: (panic: )?the leader is not ready`, overview)
 			require.Contains(t, fmt.Sprint(o.Summary.Unchecked), "Raft's messages (raft)")

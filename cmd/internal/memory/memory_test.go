@@ -2,6 +2,7 @@ package memory
 
 import (
 	"fmt"
+	"html"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -167,14 +168,20 @@ func TestTheLifeOfAFinding(t *testing.T) {
 	require.Equal(t, "failed; ongoing log/a 4/8", morning(n.night(valid)), "a repeat can fail the night")
 	for _, inconclusive := range []recordtest.Run{slow, {CannotStart: true}} {
 		n.repeat = &inconclusive
-		result := n.night(valid)
-		require.Zero(t, result.Findings[0].CleanRepeats)
-		require.Contains(t, n.page(), "0 of 5 clean repeats; blocked, because")
+		f := n.night(valid).Findings[0]
+		require.Zero(t, f.CleanRepeats)
+		require.Equal(t, 5, f.NeededRepeats)
+		require.NotEmpty(t, f.Blocked)
+		require.Contains(t, n.page(), html.EscapeString(f.Progress()))
 	}
 
 	n.repeat = &valid
-	require.Equal(t, "passed; no longer reproduced log/a 4/16", morning(n.night(valid)))
-	require.Contains(t, n.page(), "Closed after 5 clean repeats; its reproducer showed it in 3 of 3 tries")
+	closed := n.night(valid)
+	require.Equal(t, "passed; no longer reproduced log/a 4/16", morning(closed))
+	f := closed.Findings[0]
+	require.Equal(t, 5, f.CleanRepeats)
+	require.Equal(t, [2]int{3, 3}, [2]int{f.RateHits, f.RateRuns})
+	require.Contains(t, strings.ToLower(n.page()), strings.ToLower(f.Progress()))
 	require.Contains(t, n.page(), `<header class="valid"`)
 	require.Equal(t, "passed", morning(n.night(valid)))
 
@@ -422,9 +429,12 @@ func TestPassDespite(t *testing.T) {
 	} {
 		n := newNightly(t)
 		n.tickets = accepting("log/a")
-		require.Equal(t, want, morning(n.night(run)))
+		result := n.night(run)
+		require.Equal(t, want, morning(result))
 		require.Contains(t, n.page(), "ticket 7")
-		require.Equal(t, run.Reason == checking.StoppedAtFinding, strings.Contains(n.page(), "1 checker (log) stop early"), want)
+		accepted := result.Findings[len(result.Findings)-1]
+		require.Equal(t, run.Reason == checking.StoppedAtFinding, accepted.Unchecked != "", want)
+		require.Contains(t, n.page(), accepted.Unchecked)
 	}
 }
 

@@ -30,6 +30,7 @@ func TestTheStore(t *testing.T) {
 func TestLocalReadsAreFound(t *testing.T) {
 	test := testOf(t, "--reads=local")
 	test.FailFast = true
+	test.TimeLimit = 3 * time.Minute // the run ends at its first violation
 	o, err := sunder.Run(t.Context(), test)
 	require.NoError(t, err)
 	require.Equal(t, checking.Invalid, o.Verdict, o.Summary.Why)
