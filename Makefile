@@ -49,7 +49,7 @@ test-release: ## the next five targets, before a release; continues an earlier a
 	.ci/release-tier
 
 examples: build ## the tests of the example modules
-	export PATH="$(CURDIR)/bin:$$PATH" ETCD="$$(bin/sunder build etcd)"; \
+	ETCD=$$(bin/sunder build etcd) || exit; export ETCD PATH="$(CURDIR)/bin:$$PATH"; \
 	for example in $(EXAMPLES); do $(GO) -C $$example test -count=1 -short ./... || exit; done
 
 release-tests: ## real servers under each kind of fault, and the demos

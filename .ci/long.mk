@@ -5,7 +5,7 @@
 sim: ## the simulations of Raft, of suites and searches, and of nights, over many more seeds than in test
 	$(GO) test -tags integration ./targets/raft/sim -sim.seeds 20000 -timeout 60m
 	$(GO) test ./cmd/internal/search -run TestSimulation -sim.seeds 10000 -timeout 60m
-	$(GO) test -tags integration ./cmd/internal/memory -run TestSimulation -sim.seeds 1000 -timeout 60m
+	$(GO) test -tags integration ./cmd/internal/memory -run TestSimulatedNights -sim.seeds 1000 -timeout 60m
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
 	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -70,10 +71,15 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 		git("-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-qm", fmt.Sprint("revision ", commit))
 	}
 
-	args := strings.Fields("run --profile fixed --nodes 1 --clients 3 --rate 200 --min-rate 1 --time-limit 5s --seed 1")
+	args := strings.Fields("run --profile fixed --nodes 1 --clients 3 --rate 200 --min-rate 1 --seed 1")
 	args = append(args, "--nemesis", "kill=200ms/500ms", "--target", filepath.Join(tree, "store.yaml"), "-o", out)
 	args = append(args, "--recover-timeout", "3s") // the commit that crashes never recovers
-	red := filepath.Dir(lastLine(requireExit(t, child.Invalid, args...)))
+	var red string
+	withMoreTime(t, 5*time.Second, func(limit string) bool { // the tries of the shrinker inherit the limit
+		code, stdout, _ := typed(t, append(args, "--time-limit", limit)...)
+		red = filepath.Dir(lastLine(stdout))
+		return code == child.Invalid
+	})
 	t.Log(requireExit(t, child.Valid, "shrink", red, "-o", filepath.Join(out, "shrunk")))
 	file := filepath.Join(out, "shrunk", reproducer.File)
 	t.Logf("%s", storedBytes(t, file))

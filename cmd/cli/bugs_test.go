@@ -74,12 +74,15 @@ func TestEveryBugIsFound(t *testing.T) {
 	}
 	for _, bug := range (app{Catalogue: Default()}).targets().Reproducible() {
 		t.Run(bug.Name, func(t *testing.T) {
+			if *bugSeeds == 1 { // with more seeds, the rates are a measurement, which needs the whole machine
+				t.Parallel()
+			}
 			var took []time.Duration
 			runs := 0
 			for runs < *bugSeeds || len(took) == 0 && runs < leastSeeds {
 				runs++
 				args := append([]string{"run", "-q", "-o", t.TempDir(), "--seed", fmt.Sprint(runs)}, bug.Args()...)
-				code, stdout, stderr := typed(t, args...)
+				code, stdout, stderr := typed(t, append(args, "--fail-fast-on", targetset.Finders(bug.Bug)[0])...)
 				if code == child.Unknown {
 					t.Logf("seed %d: not found\n%s", runs, stdout)
 					continue

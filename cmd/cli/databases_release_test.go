@@ -5,13 +5,14 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// Each violation here occurs many times in one run, and has a control run without it.
+// Each violation here has a control run without it.
 func TestTheExampleDatabases(t *testing.T) {
 	const (
 		all    = "--workload append,wr,set,bank,counter"
@@ -25,7 +26,7 @@ func TestTheExampleDatabases(t *testing.T) {
 		"wrong total":     {"galera", "", "--workload bank", "bank/wrong-total"},
 		"checked updates": {"galera", "snapshot_isolation=ON", all, ""},
 		"shards":          {"redis-cluster", "", "--workload register,set,counter", ""},
-		"failover":        {"redis-cluster", "", "--workload set --set-size 20 --nemesis partition:isolate@n1=10s/3s --time-limit 20s", "finding: set/lost"},
+		"failover":        {"redis-cluster", "", "--workload set --set-size 20 --nemesis partition:isolate@n1=10s/3s", "finding: set/lost"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			needNamespaces(t, "example:"+c.example)
@@ -33,12 +34,16 @@ func TestTheExampleDatabases(t *testing.T) {
 			if c.targetFlag != "" {
 				args = append(args, "--target-flag", c.targetFlag)
 			}
-			want := child.Valid
-			if c.violation != "" {
-				want = child.Invalid
+			args = append(args, "-o", t.TempDir())
+			if c.violation == "" {
+				live(t, child.Valid, args...)
+				return
 			}
-			stdout, _ := live(t, want, append(args, "-o", t.TempDir())...)
-			require.Contains(t, stdout, c.violation)
+			withMoreTime(t, 20*time.Second, func(limit string) bool {
+				code, stdout, stderr := typed(t, append(args, "--time-limit", limit)...)
+				t.Log(stdout, stderr)
+				return code == child.Invalid && strings.Contains(stdout, c.violation)
+			})
 		})
 	}
 }

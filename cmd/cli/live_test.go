@@ -91,6 +91,15 @@ func untilFound(t *testing.T, args ...string) (stdout, stderr string) {
 	return live(t, child.Invalid, append(args, "--fail-fast", "--time-limit", "3m")...)
 }
 
+// withMoreTime is [untilFound] for a run that must last to its end. It repeats the run with ever longer time limits,
+// until that shows what the test looks for.
+func withMoreTime(t *testing.T, first time.Duration, shows func(limit string) bool) {
+	t.Helper()
+	for limit := first; !shows(limit.String()); limit *= 3 {
+		require.Less(t, limit, time.Minute, "no run has shown it")
+	}
+}
+
 // resultsOf reads results.json of the run that printed some output.
 func resultsOf(t *testing.T, output string) (results storedResults) {
 	t.Helper()

@@ -135,7 +135,7 @@ func TestInvalidPrograms(t *testing.T) {
 }
 
 // sunder build builds a target's program by name, and rejects unknown names and versions.
-func TestBuild(t *testing.T) {
+func TestTheBuildCommand(t *testing.T) {
 	needNamespaces(t, "etcd")
 	code, stdout, stderr := typed(t, "build", "etcd")
 	require.Equal(t, child.Valid, code, stderr)

@@ -132,11 +132,12 @@ func TestOnlyTheNamedCheckerEndsTheLoad(t *testing.T) {
 			t.Parallel()
 			args := strings.Fields("run --profile fixed --bug cas-unchecked --nemesis none --nodes 1 --keys 1 --rate 400")
 			args = append(args, "--fail-fast-on", checker, "-o", t.TempDir())
-			// A run that must last to its end is repeated with more time, until the bug shows.
-			code, stdout := child.Unknown, ""
-			for limit := first; code == child.Unknown && limit < 3*time.Minute; limit *= 4 {
-				code, stdout, _ = typed(t, append(args, "--time-limit", limit.String())...)
-			}
+			var code int
+			var stdout string
+			withMoreTime(t, first, func(limit string) bool {
+				code, stdout, _ = typed(t, append(args, "--time-limit", limit)...)
+				return code != child.Unknown
+			})
 			require.Equal(t, child.Invalid, code, stdout)
 			h, _, err := history.ReadDir(filepath.Dir(lastLine(stdout)))
 			require.NoError(t, err)

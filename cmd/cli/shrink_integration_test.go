@@ -15,7 +15,7 @@ import (
 )
 
 // A violation that needs no faults and little load shrinks to a minimal run.
-func TestShrink(t *testing.T) {
+func TestARunIsShrunk(t *testing.T) {
 	t.Parallel()
 	stdout, _ := untilFound(t, short(t, "--bug", "cas-unchecked", "--nemesis", "none", "--seed", "3", "--keys", "1", "--clients", "2")...)
 	dir := filepath.Dir(lastLine(stdout))

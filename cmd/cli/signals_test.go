@@ -87,7 +87,7 @@ func TestALostTerminalEndsARunInOrder(t *testing.T) {
 				allowHangUps(t)
 			}
 			out := t.TempDir()
-			flags := strings.Fields("--profile fixed --nodes 1 --nemesis none --rate 200 --time-limit " + c.limit)
+			flags := strings.Fields("--profile fixed --nodes 1 --nemesis none --rate 200 --min-rate 1 --time-limit " + c.limit)
 			cmd := exec.CommandContext(t.Context(), c.launcher, append([]string{os.Args[0], "run", "-o", out}, flags...)...)
 			output, err := cmd.StderrPipe()
 			require.NoError(t, err)

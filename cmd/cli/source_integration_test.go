@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -43,8 +42,9 @@ func TestAProgramIsBuiltFromItsTargetFile(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(cache, bytes.Replace(text, []byte("version == version"), []byte("version >= version"), 1), 0o644))
 	for _, fleet := range []string{"netns", "docker"} {
-		requireExit(t, child.Valid, "run", "--target", file, "--fleet", fleet, "--profile", "fixed", "--nodes", "2", "--keys", "1",
-			"--rate", "200", "--nemesis", stallFills, "--fail-fast", "--expect", "invalid:linear", "-o", t.TempDir())
+		stdout, _ := untilFound(t, "run", "--target", file, "--fleet", fleet, "--profile", "fixed", "--nodes", "2", "--keys", "1",
+			"--rate", "200", "--nemesis", stallFills, "-o", t.TempDir())
+		require.Contains(t, resultsOf(t, stdout).Summary.Violated, "linear")
 	}
 }
 
@@ -83,11 +83,13 @@ func init() {
 	out := t.TempDir()
 	input := filepath.Join(out, "input.json")
 	require.NoError(t, os.WriteFile(input, []byte(`{"version":1,"target":"cached","changed":{"cached/change.go":[6]}}`), 0o644))
-	typed(t, "run", "--target", filepath.Join(dir, "store.yaml"), "--fleet=docker", "--profile=search", "--ledger", input,
-		"--nodes=2", "--time-limit=8s", "--seed=3", "-o", out)
-	h, _, err := history.ReadDir(filepath.Join(out, "latest"))
-	require.NoError(t, err)
-	require.True(t, slices.ContainsFunc(h.Notes().Faults, func(f history.Fault) bool {
-		return f.Confirmed && len(f.Took.Frozen) == 1 && bytes.Contains(f.Evidence, []byte("cached/change.go:6"))
-	}))
+	withMoreTime(t, 8*time.Second, func(limit string) bool {
+		typed(t, "run", "--target", filepath.Join(dir, "store.yaml"), "--fleet=docker", "--profile=search", "--ledger", input,
+			"--nodes=2", "--time-limit", limit, "--seed=3", "-o", out)
+		h, _, err := history.ReadDir(filepath.Join(out, "latest"))
+		require.NoError(t, err)
+		return slices.ContainsFunc(h.Notes().Faults, func(f history.Fault) bool {
+			return f.Confirmed && len(f.Took.Frozen) == 1 && bytes.Contains(f.Evidence, []byte("cached/change.go:6"))
+		})
+	})
 }

@@ -58,8 +58,8 @@ func TestSSH(t *testing.T) {
 		target, err := raft.New(nil)
 		require.NoError(t, err)
 		sunder.Require(t, harness.Test{
-			Target: target, Fleet: fleet, Nodes: len(c.Hosts), Lanes: sunder.NoFaults(), Rate: 100, TimeLimit: 3 * time.Second,
-			Dir: t.TempDir(),
+			Target: target, Fleet: fleet, Nodes: len(c.Hosts), Lanes: sunder.NoFaults(), Rate: 100, MinRate: 1,
+			TimeLimit: 3 * time.Second, Dir: t.TempDir(),
 		})
 	})
 	t.Run("etcd is valid", func(t *testing.T) {

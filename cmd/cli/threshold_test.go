@@ -4,6 +4,7 @@ package cli
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -22,7 +23,11 @@ func TestThresholdsSetTheExitCode(t *testing.T) {
 	require.Equal(t, child.Unknown, code, stdout)
 	code, stdout, _ = typed(t, "check", dir, "--threshold", "downtime.max<1us")
 	require.Contains(t, stdout, "downtime.max<1us is exceeded")
-	require.NotEqual(t, child.Valid, code) // it is unknown if the machine was starved
+	want := child.Invalid
+	if strings.Contains(stdout, "starved") {
+		want = child.Unknown
+	}
+	require.Equal(t, want, code, stdout)
 	code, _, stderr := typed(t, "run", "--threshold", "failover<3s")
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, stderr, "is not a threshold")

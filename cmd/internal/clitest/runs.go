@@ -31,6 +31,7 @@ func RetryStarved(t *testing.T, run func() (code int, output string)) (code int,
 
 // KillWhen starts a command, and kills it and its runs once a condition holds.
 func KillWhen(t *testing.T, condition func() bool, args ...string) {
+	NeedTools(t, "pgrep")
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	require.NoError(t, cmd.Start())
 	require.Eventually(t, condition, 5*time.Minute, 10*time.Millisecond)

@@ -25,7 +25,12 @@ func TestReleaseArchive(t *testing.T) {
 		return string(out)
 	}
 	clone, dist, empty := t.TempDir(), t.TempDir(), t.TempDir()
-	run(root, "git", "clone", "--quiet", "--no-tags", ".", clone)
+	// The release tier records this test as passed for the working tree, which may differ from HEAD.
+	const copyTree = `git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -xC "$0"`
+	run(root, "sh", "-c", copyTree, clone)
+	run(clone, "git", "init", "--quiet")
+	run(clone, "git", "add", "--force", ".")
+	run(clone, "git", "-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "commit.gpgsign=false", "commit", "-qm", "a")
 	run(clone, "git", "tag", "v0.99.0")
 	require.NoError(t, os.WriteFile(filepath.Join(clone, "sunder.go"), []byte("an uncommitted change"), 0o644))
 	run(clone, ".ci/release", dist, runtime.GOOS+"/"+runtime.GOARCH)

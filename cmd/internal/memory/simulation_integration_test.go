@@ -19,7 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-var simSeeds = flag.Int("sim.seeds", 12, "number of seeds of TestSimulation")
+var simSeeds = flag.Int("sim.seeds", 12, "number of seeds of TestSimulatedNights")
 
 // A bug is a bug of the simulated server, with what its owner has seen of it. That does not come from package tracking.
 type bug struct {
@@ -47,7 +47,7 @@ type simulation struct {
 	pasted        int
 }
 
-func TestSimulation(t *testing.T) {
+func TestSimulatedNights(t *testing.T) {
 	const nights = 16
 	for seed := range uint64(*simSeeds) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -18,7 +18,7 @@ func testOf(t *testing.T, flags ...string) harness.Test {
 	require.NoError(t, err)
 	target, err := described.New(*d, flags...)
 	require.NoError(t, err)
-	return harness.Test{Target: target, TimeLimit: 15 * time.Second, Seed: 1}
+	return harness.Test{Target: target, TimeLimit: 15 * time.Second, MinRate: 5, Seed: 1}
 }
 
 // Five nodes stay linearizable under partitions, kills, pauses and delays.

@@ -26,7 +26,7 @@ func TestTheCommand(t *testing.T) {
 	code, said := ran(t)
 	require.Equal(t, 0, code, said)
 	require.Contains(t, said, "sums have all of")
-	code, said = ran(t, "--target-flag", "sum=reachable", "--fail-fast")
+	code, said = ran(t, "--target-flag", "sum=reachable", "--fail-fast", "--time-limit", "3m")
 	require.Equal(t, 1, code, said)
 	require.Contains(t, said, "is right")
 	code, said = ran(t, "--adds", "0")

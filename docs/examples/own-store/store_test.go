@@ -24,7 +24,7 @@ func testOf(t *testing.T, flags ...string) harness.Test {
 	require.NoError(t, err)
 	faults, err := nemesis.Default().Parse("partition,kill", time.Second, time.Second)
 	require.NoError(t, err)
-	return harness.Test{Target: target, Nodes: 3, Lanes: faults, TimeLimit: 15 * time.Second, Seed: 1}
+	return harness.Test{Target: target, Nodes: 3, Lanes: faults, TimeLimit: 15 * time.Second, MinRate: 5, Seed: 1}
 }
 
 func TestTheStore(t *testing.T) { sunder.Require(t, testOf(t)) }

@@ -22,7 +22,11 @@ var (
 func TestLostRename(t *testing.T) {
 	program := os.Getenv("ETCD")
 	if program == "" || os.Geteuid() != 0 {
-		t.Skip("needs root, and the path of an etcd program in ETCD")
+		stop := t.Skip
+		if os.Getenv("CI") == "true" {
+			stop = t.Fatal
+		}
+		stop("needs root, and the path of an etcd program in ETCD")
 	}
 	dir := t.TempDir()
 	image := filepath.Join(dir, "image")

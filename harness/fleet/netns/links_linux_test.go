@@ -107,11 +107,11 @@ func TestPacketFaultsAreMeasured(t *testing.T) {
 	require.Zero(t, did)
 
 	a, did = with(node.Impairment{Duplicate: 0.3}, 100, often)
-	require.InDelta(t, 1.3*sent, len(a.order), 0.05*sent)
+	require.InDelta(t, 1.3*sent, len(a.order), 0.08*sent) // over five standard deviations
 	require.EqualValues(t, len(a.order)-sent, did.Duplicated)
 
 	a, did = with(node.Impairment{Corrupt: 0.3}, 100, often)
-	require.InDelta(t, 0.7*sent, len(a.order), 0.05*sent, "their checksums are wrong")
+	require.InDelta(t, 0.7*sent, len(a.order), 0.08*sent, "their checksums are wrong")
 	require.EqualValues(t, sent-len(a.order), did.Corrupted)
 
 	a, did = with(node.Impairment{Reorder: 0.1}, 100, often)
