@@ -14,6 +14,7 @@ import (
 
 // Each violation here has a control run without it.
 func TestTheExampleDatabases(t *testing.T) {
+	t.Parallel()
 	const (
 		all    = "--workload append,wr,set,bank,counter"
 		weaker = "isolation=repeatable read"

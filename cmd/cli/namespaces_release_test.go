@@ -7,7 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -73,25 +73,27 @@ func TestRecoveryAfterALongPartition(t *testing.T) {
 }
 
 func TestTheDefaultRunOfEtcd(t *testing.T) {
+	t.Parallel()
 	needNamespaces(t, "etcd")
 	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--target", "etcd", "--seed", "1")
 	require.Contains(t, stdout, "/random-faults seed 1")
 }
 
-// trySeeds runs a command line with up to leastSeeds seeds, until a run reports a finding that matches a regular expression.
+// trySeeds runs a command line with up to leastSeeds seeds, until one of some checkers finds a violation.
 // It is for violations that need a race; recorded histories test their verdicts.
-func trySeeds(t *testing.T, flags, finding string) {
+func trySeeds(t *testing.T, flags string, checkers ...string) {
 	t.Helper()
 	for seed := 1; seed <= leastSeeds; seed++ {
 		code, stdout, stderr := typed(t, append([]string{"run", "-o", t.TempDir(), "--fleet", "netns", "--seed", strconv.Itoa(seed)}, strings.Fields(flags)...)...)
 		require.Contains(t, []int{child.Valid, child.Invalid, child.Unknown}, code, "%s%s", stdout, stderr)
-		if regexp.MustCompile(finding).MatchString(stdout) {
+		violated := resultsOf(t, stdout).Summary.Violated
+		if slices.ContainsFunc(checkers, func(name string) bool { return slices.Contains(violated, name) }) {
 			require.Equal(t, child.Invalid, code, stdout)
 			return
 		}
 		t.Logf("seed %d did not find it:\n%s", seed, stdout)
 	}
-	require.Failf(t, "not found", "%s, in %d runs of %s", finding, leastSeeds, flags)
+	require.Failf(t, "not found", "by %v, in %d runs of %s", checkers, leastSeeds, flags)
 }
 
 // smallCluster are the flags of a search that randomizes nothing but its faults.
@@ -155,8 +157,8 @@ func TestRedisInNamespaces(t *testing.T) {
 	t.Parallel()
 	live(t, child.Valid, short(t, "--target", "redis", "--nodes", "3", "--fleet", "netns", "--nemesis", "none")...)
 	const split = smallCluster + "--target redis --nemesis partition:isolate@leader=7s/1s --time-limit 24s "
-	trySeeds(t, split+"--workload lock --fencing=false", `(?m)^mutex +invalid`)
-	trySeeds(t, split+"--workload lease", "how its lease was broken")
+	trySeeds(t, split+"--workload lock --fencing=false", "mutex")
+	trySeeds(t, split+"--workload lease", "lease")
 }
 
 // NATS syncs every two minutes, so a power failure loses acknowledged writes. Either clients notice (linear), or the
@@ -165,7 +167,7 @@ func TestRedisInNamespaces(t *testing.T) {
 func TestNATSInNamespaces(t *testing.T) {
 	needNamespaces(t, "nats")
 	t.Parallel()
-	trySeeds(t, smallCluster+"--target nats --nemesis power@all=300ms/12s --time-limit 14s", `(?m)^(linear|recovery) +invalid`)
+	trySeeds(t, smallCluster+"--target nats --nemesis power@all=300ms/12s --time-limit 14s", "linear", "recovery")
 	blackout := timetable{hold: 300 * time.Millisecond, tail: natsElections.tail}
 	live(t, child.Valid, blackout.run(t, "--target nats --fleet netns --sync always", "power:lost all")...)
 }
@@ -174,14 +176,14 @@ func TestNATSInNamespaces(t *testing.T) {
 func TestLocalReadsOfZooKeeper(t *testing.T) {
 	needNamespaces(t, "zookeeper")
 	t.Parallel()
-	trySeeds(t, smallCluster+"--target zookeeper --consistency local --nemesis delay --mix read=80,write=20 --fail-fast", notLinearizable)
+	trySeeds(t, smallCluster+"--target zookeeper --consistency local --nemesis delay --mix read=80,write=20 --fail-fast", "linear")
 }
 
 // A run with default settings finds a bug planted in a real server's source.
 func TestABugOfARealServer(t *testing.T) {
 	needNamespaces(t, "etcd@v3.6.16+bugs")
 	t.Parallel()
-	trySeeds(t, "--target etcd --bug etcd-read-local --workload register --fail-fast", notLinearizable)
+	trySeeds(t, "--target etcd --bug etcd-read-local --workload register --fail-fast", "linear")
 }
 
 // Inside a container, the netns fleet works with the options that its error message recommends.
