@@ -55,8 +55,11 @@ examples: build ## the tests of the example modules
 release-tests: ## real servers under each kind of fault, and the demos
 	.ci/tier release -count=1 -p 1 -parallel 2 -timeout 90m
 
+# cmd/cli runs alone, for the reason in .ci/tier.
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
-	RAPID_SEED=0 .ci/race ./... -count=1 -tags integration -p 1 -parallel 2 -timeout 60m
+	for packages in '$(filter-out %/cmd/cli,$(shell $(GO) list -tags integration ./...))' ./cmd/cli; do \
+		RAPID_SEED=0 .ci/race "$$packages" -count=1 -tags integration -p 2 -parallel 2 -timeout 60m || failed=1; \
+	done; exit $${failed:-0}
 
 bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often
 	$(GO) test ./cmd/cli -count=1 -run TestEveryBug -bugs.seeds $(or $(SEEDS),1) -v -timeout 3h
