@@ -176,7 +176,7 @@ func TestStaleReadsInContainers(t *testing.T) {
 			require.Regexp(t, `leader +valid`, stdout)
 			page, err := os.ReadFile(lastLine(stdout))
 			require.NoError(t, err)
-			require.Contains(t, string(page), "✗ impossible", "the drawn picture")
+			require.Contains(t, string(page), `class="op culprit"`, "the drawn picture")
 			require.NotRegexp(t, `(?m)^repeat: .*true`, stdout, "the repeated command has boolean flags without a value")
 		})
 	}

@@ -83,7 +83,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			page, err := os.ReadFile(lastLine(stdout))
 			require.NoError(t, err)
 			require.Contains(t, string(page), "✗ INVALID")
-			require.Contains(t, string(page), "✗ impossible", "the drawn picture")
+			require.Contains(t, string(page), `class="op culprit"`, "the drawn picture")
 			code, _, _ := typed(t, "check", filepath.Dir(lastLine(stdout)))
 			require.Equal(t, child.Invalid, code)
 			require.DirExists(t, filepath.Join(filepath.Dir(lastLine(stdout)), "data"), "evidence")

@@ -9,11 +9,11 @@ runs:
     nemesis: [partition, "kill,pause", mix]
   - fleet: local
     nemesis: none
-    flags: {bug: stale-read, fail-fast: true, time-limit: 1m}
+    flags: {bug: stale-read, time-limit: 5s}
     expect: invalid
   - fleet: local
     nemesis: kill@all=500ms/500ms
-    flags: {bug: ack-before-fsync, fail-fast: true, time-limit: 1m}
+    flags: {bug: ack-before-fsync, time-limit: 20s}
     expect: invalid
   - target: etcd
     fleet: netns
@@ -22,7 +22,7 @@ runs:
   - target: etcd
     fleet: netns
     nemesis: partition
-    flags: {serializable: true, nodes: 3, fail-fast: true, time-limit: 1m}
+    flags: {serializable: true, nodes: 3, time-limit: 20s}
     expect: invalid
   - target: [raft, etcd, consul]
     fleet: docker
@@ -31,7 +31,7 @@ runs:
   - target: etcd
     fleet: docker
     nemesis: partition
-    flags: {serializable: true, fail-fast: true, time-limit: 1m}
+    flags: {serializable: true, time-limit: 20s}
     expect: invalid
   - fleet: local
     workload: lock
