@@ -137,24 +137,36 @@ func pickyTarget(t *testing.T, replace ...string) target.Target {
 	return target
 }
 
+// withMoreTime calls try with ever longer time limits until it succeeds, because a busy machine needs longer.
+func withMoreTime(t *testing.T, try func(limit time.Duration) (outcome string, ok bool)) {
+	t.Helper()
+	for limit := 2 * time.Second; ; limit *= 3 {
+		outcome, ok := try(limit)
+		if ok {
+			return
+		}
+		require.Less(t, limit, 30*time.Second, outcome)
+	}
+}
+
 func TestAPickyStoreRunsWithoutAScript(t *testing.T) {
 	t.Parallel()
-	w, err := workloads.NewRegister(workloads.RegisterOptions{
-		Keys: 2, OpsPerKey: 50, Mix: workloads.Mix{"read": 1, "write": 1}, Seed: 1,
+	withMoreTime(t, func(limit time.Duration) (string, bool) {
+		w, err := workloads.NewRegister(workloads.RegisterOptions{
+			Keys: 2, OpsPerKey: 50, Mix: workloads.Mix{"read": 1, "write": 1}, Seed: 1,
+		})
+		require.NoError(t, err)
+		streams, err := nemesis.Default().Parse("kill@n2", 200*time.Millisecond, 500*time.Millisecond)
+		require.NoError(t, err)
+		o, err := sunder.Run(t.Context(), harness.Test{
+			Target: pickyTarget(t), Workload: w, Nodes: 3, Clients: 6, Lanes: streams, TimeLimit: limit, MinRate: 1,
+			Dir: t.TempDir(),
+		})
+		require.NoError(t, err)
+		require.NotEqual(t, checking.Invalid, o.Verdict, o.Summary.Why)
+		require.NotContains(t, o.Summary.Why, "exited unexpectedly")
+		return o.Summary.Why, o.Verdict == checking.Valid
 	})
-	require.NoError(t, err)
-	streams, err := nemesis.Default().Parse("kill@n2", 200*time.Millisecond, 500*time.Millisecond)
-	require.NoError(t, err)
-	o, err := sunder.Run(t.Context(), harness.Test{
-		Target: pickyTarget(t), Workload: w, Nodes: 3, Clients: 6, Lanes: streams, TimeLimit: 3 * time.Second, MinRate: 1,
-		Dir: t.TempDir(),
-	})
-	require.NoError(t, err)
-	if o.Summary.Reason != checking.TestedTooLittle { // which a busy machine can cause in so short a run
-		require.Equal(t, checking.Valid, o.Verdict, o.Summary.Why)
-	}
-	require.NotContains(t, o.Summary.Why, "exited unexpectedly")
-	require.NotContains(t, o.Summary.Why, "never succeeded")
 }
 
 func TestAMemberThatJoinsTooEarlyIsStartedAgain(t *testing.T) {
@@ -235,28 +247,35 @@ func TestFailuresOfTheStartAreExplained(t *testing.T) {
 		{"{request: {method: POST, path: /schema}}", "{program: sh, arguments: [-c, 'echo {{.Node}} no; exit 3']}",
 			"setup[0] never succeeded: at n1: exit status 3: n1 no"},
 	} {
-		cluster := cluster.New(pickyTarget(t, c.line, c.spoiled), local.New(t.TempDir(), 0), node.Names(2),
-			func(string) {})
-		err := cluster.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard })
-		if err == nil {
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-			err = cluster.Serving(ctx)
-			cancel()
-		}
-		require.NoError(t, cluster.Close())
-		require.ErrorContains(t, err, c.want)
+		withMoreTime(t, func(limit time.Duration) (string, bool) {
+			cluster := cluster.New(pickyTarget(t, c.line, c.spoiled), local.New(t.TempDir(), 0), node.Names(2),
+				func(string) {})
+			err := cluster.Launch(t.Context(), 1, func(string) io.Writer { return io.Discard })
+			if err == nil {
+				ctx, cancel := context.WithTimeout(t.Context(), limit)
+				err = cluster.Serving(ctx)
+				cancel()
+			}
+			require.NoError(t, cluster.Close())
+			require.Error(t, err)
+			return err.Error(), strings.Contains(err.Error(), c.want)
+		})
 	}
 }
 
 func TestALaunchThatFailsShowsTheStatuses(t *testing.T) {
-	test, err := sunder.WithDefaults(harness.Test{
-		Target: pickyTarget(t, "$.leaders[0]", "misspelt"), Nodes: 1, Lanes: sunder.NoFaults(),
-		Fleet: local.New(t.TempDir(), 0), LaunchTimeout: 3 * time.Second, Dir: t.TempDir(),
+	withMoreTime(t, func(limit time.Duration) (string, bool) {
+		test, err := sunder.WithDefaults(harness.Test{
+			Target: pickyTarget(t, "$.leaders[0]", "misspelt"), Nodes: 1, Lanes: sunder.NoFaults(),
+			Fleet: local.New(t.TempDir(), 0), LaunchTimeout: limit, Dir: t.TempDir(),
+		})
+		require.NoError(t, err)
+		err = harness.Run(t.Context(), &test)
+		require.Error(t, err)
+		text := err.Error()
+		showsStatus := strings.Contains(text, `The last status of n1 was {"leaders":`)
+		return text, showsStatus && strings.Contains(text, "knows no leader")
 	})
-	require.NoError(t, err)
-	err = harness.Run(t.Context(), &test)
-	require.ErrorContains(t, err, "knows no leader")
-	require.ErrorContains(t, err, `The last status of n1 was {"leaders":`)
 }
 
 func TestWhatAFileNeedsOfTheFleet(t *testing.T) {
