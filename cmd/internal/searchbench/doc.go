@@ -1,5 +1,4 @@
-// Package searchbench measures how many different planted bugs a search finds in a given time. It has only a benchmark;
-// docs/project/results.md has the current figures.
+// Package searchbench measures how many different planted bugs a search finds in a given time. It has only a benchmark.
 //
 // As in Magma (Hazimeh et al., SIGMETRICS 2021), one build of a server has all bugs, and each run switches on a group of
 // them. A run *triggers* a bug if the server logs that the bug has changed its behaviour. The run *finds* the bug if a
@@ -14,4 +13,7 @@
 //
 // Without -search.time, it only prints the figures. Parts store what a run showed and not its finds, so a corrected
 // symptom also corrects the earlier parts.
+//
+// To compare the search's mechanisms, apply testdata/experiment.patch in a scratch copy, and set SUNDER_EXPERIMENT=1.
+// Each run then lacks a random half of them, and its part says which, and what scenarios it played.
 package searchbench
