@@ -26,7 +26,12 @@ func TestTheCommand(t *testing.T) {
 	code, said := ran(t)
 	require.Equal(t, 0, code, said)
 	require.Contains(t, said, "sums have all of")
-	code, said = ran(t, "--target-flag", "sum=reachable", "--fail-fast", "--time-limit", "3m")
+	// The checker sees only the finished history, so --fail-fast could not end a long run early.
+	for _, limit := range []string{"10s", "30s", "90s"} {
+		if code, said = ran(t, "--target-flag", "sum=reachable", "--time-limit", limit); code == 1 {
+			break
+		}
+	}
 	require.Equal(t, 1, code, said)
 	require.Contains(t, said, "is right")
 	code, said = ran(t, "--adds", "0")
