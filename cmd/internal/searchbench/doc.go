@@ -1,15 +1,16 @@
 // Package searchbench measures how many different planted bugs a search finds in a given time. It has only a benchmark.
 //
-// As in Magma (Hazimeh et al., SIGMETRICS 2021), one build of a server has all bugs, and each run switches on a group of
-// them. A run *triggers* a bug if the server logs that the bug has changed its behaviour. The run *finds* the bug if a
-// violation follows that this bug can cause, and no other triggered one. The *exposure* of a bug is the time of the runs
-// that had it switched on. Its finds and its exposure give the chance that a search of some length finds it, and the
-// figure is the sum of these chances.
+// As in Magma (Hazimeh et al., SIGMETRICS 2021), one build of a server has all bugs, and each run switches on a group
+// of them. A run *triggers* a bug if the server logs that the bug has changed its behaviour. The run *finds* the bug if
+// a violation follows that this bug can cause, and no other triggered one. The *exposure* of a bug is the time of the
+// runs that had it switched on. Its finds and its exposure give the chance that a search of some length finds it, and
+// the figure is the sum of these chances.
 //
 // One invocation makes one search, and stores its runs as a *part* in testdata. The figure covers all parts of a
 // *design*, which is a name for a version of the search, so a long measurement can be split over days and machines:
 //
-//	go test ./cmd/internal/searchbench -run '^$' -bench Search/etcd/hard -timeout 0 -search.design NAME -search.time 30m
+//	go test ./cmd/internal/searchbench -run '^$' -bench Search/etcd/hard -timeout 0 \
+//		-search.design NAME -search.time 30m
 //
 // Without -search.time, it only prints the figures. Parts store what a run showed and not its finds, so a corrected
 // symptom also corrects the earlier parts.
