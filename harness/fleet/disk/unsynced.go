@@ -69,6 +69,8 @@ type change struct {
 	// durable reports that the change is on the disk although earlier ones are not. data then holds the written bytes.
 	durable bool
 	data    []byte
+	// flushing reports that the kernel has begun to write it back, and may record the file's new size before the data.
+	flushing bool
 }
 
 // redo applies a durable change.
@@ -154,10 +156,11 @@ func (u *unsynced) age(now time.Time) {
 	}
 }
 
-// hasten moves the writeback of all changes forward to the given time.
+// hasten begins the writeback of all changes, which ends by the given time.
 func (u *unsynced) hasten(due time.Time) {
 	for i := len(u.changes) - 1; i >= 0 && u.changes[i].due.After(due); i-- {
 		u.changes[i].due = due
+		u.changes[i].flushing = true
 	}
 }
 
@@ -177,16 +180,32 @@ func (u *unsynced) syncLast(data []byte, now time.Time) {
 }
 
 // keepSome makes the changes durable for which survives reports true. [unsynced.lose] finds their data. A change that
-// reaches beyond an earlier truncation needs that too, or old data would show through.
+// reaches beyond an earlier truncation needs that too, or old data would show through. Of an append that is being
+// written back, the size alone may survive, so that the file ends in zeros.
 func (u *unsynced) keepSome(survives func() bool) {
 	reach := int64(0)
 	for i, c := range slices.Backward(u.changes) {
 		needed := c.length == 0 && c.at < reach
-		if c.durable || needed || survives() {
+		appends := c.length > 0 && c.at >= c.size
+		switch {
+		case c.durable || needed || survives():
 			u.changes[i].durable = true
-			reach = max(reach, c.at+c.length)
+		case c.flushing && appends && survives():
+			u.splitAppend(i)
+		default:
+			continue
 		}
+		reach = max(reach, c.at+c.length)
 	}
+}
+
+// splitAppend replaces an append by a durable change of the size, and a write over the zeros that this adds.
+func (u *unsynced) splitAppend(i int) {
+	c := u.changes[i]
+	resize := change{at: c.at + c.length, size: c.size, due: c.due, durable: true}
+	c.size, c.old = resize.at, make([]byte, c.length)
+	u.changes = slices.Replace(u.changes, i, i+1, resize, c)
+	u.kept += len(c.old)
 }
 
 // settle notes that a change has become durable.

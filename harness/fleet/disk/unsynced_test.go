@@ -281,3 +281,32 @@ func TestSurvivingWritesAreWholePages(t *testing.T) {
 		require.Equal(t, c.want, string(m.data), name)
 	}
 }
+
+func TestASizeSurvivesAloneOnlyDuringAWriteback(t *testing.T) {
+	for name, c := range map[string]struct {
+		flushing bool
+		at       int64
+		want     string
+	}{
+		"an append":           {true, 3, "old\x00\x00"},
+		"an overwrite":        {true, 0, "old"},
+		"without a writeback": {false, 3, "old"},
+	} {
+		m, u, now := &memory{data: []byte("old")}, &unsynced{}, time.Now()
+		require.NoError(t, u.write(m, 3, c.at, 2, now))
+		_, err := m.WriteAt([]byte("ab"), c.at)
+		require.NoError(t, err)
+		if c.flushing {
+			u.hasten(now.Add(committed))
+		}
+		asked := 0
+		u.keepSome(func() bool {
+			asked++
+			return asked == 2 // the first question is about the whole write
+		})
+		u.age(now)
+		_, err = u.lose(m, none)
+		require.NoError(t, err)
+		require.Equal(t, c.want, string(m.data), name)
+	}
+}

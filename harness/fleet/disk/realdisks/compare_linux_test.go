@@ -270,6 +270,13 @@ func TestKnownLosses(t *testing.T) {
 	}
 }
 
+// ext4 leaves this state only if it commits its journal before the writeback that the rename has begun is complete.
+// That needs a busy machine, so the test does not wait for it.
+func TestAReplacementCanEndInZeros(t *testing.T) {
+	const seen = "map[a:{10 [0]} b:{6 [7]} d:{1 []} d/c:{8 [9]} e:{2 []}]"
+	require.Empty(t, newBench(t).unreachable("create x; append x; rename x a; fsync .", []string{seen}))
+}
+
 // patience is how long a case looks for a loss that it expects.
 const patience = 20 * time.Second
 
