@@ -109,10 +109,9 @@ func clients(ctx context.Context, u *underTest) error {
 		if u.answers(ctx, u.cluster.Node("n2")) {
 			return fmt.Errorf("a node answers although %v is cut", way)
 		}
-		if !u.answers(ctx, u.cluster.Node("n1")) {
-			return fmt.Errorf("a node that clients reach does not answer, since %v is cut", way)
-		}
+		otherAnswers := func() bool { return u.answers(ctx, u.cluster.Node("n1")) }
 		err := errors.Join(
+			harnesstest.Eventually(ctx, patience, fmt.Sprintf("another node answers while %v is cut", way), otherAnswers),
 			u.grows(ctx, s, "traffic between clients and the node is dropped", lost, dropped),
 			u.grows(ctx, s, "nodes reach each other", node.Link{From: "n1", To: "n2"}.Both(), passed),
 			shape(ctx, s, node.Impairment{}, lost),
