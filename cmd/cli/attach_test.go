@@ -120,12 +120,12 @@ func TestAttach(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
 	clitest.NeedTools(t, "curl", "jq", "ps")
 	if os.Getenv(clitest.IsolatedEnv) == "" {
-		t.Parallel()
+		clitest.Parallel(t)
 	}
 	for target, d := range deployments {
 		t.Run(target, func(t *testing.T) {
 			if os.Getenv(clitest.IsolatedEnv) == "" {
-				t.Parallel() // t.Setenv forbids it in the inner process
+				clitest.Parallel(t) // t.Setenv forbids it in the inner process
 			}
 			if clitest.Isolated(t) {
 				d.test(t, target)

@@ -50,7 +50,7 @@ func storeAt(t *testing.T, commit int) string {
 }
 
 func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	clitest.NeedTools(t, "git", "go")
 	self, err := os.Executable()
 	require.NoError(t, err)
@@ -105,7 +105,7 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 }
 
 func TestAFailpointThatHasMovedIsNoFix(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	clitest.NeedTools(t, "go")
 	file := writeFile(t, reproducer.File, `
 finding: linear/stale-read

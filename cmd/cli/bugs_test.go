@@ -16,6 +16,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -75,7 +76,7 @@ func TestEveryBugIsFound(t *testing.T) {
 	for _, bug := range (app{Catalogue: Default()}).targets().Reproducible() {
 		t.Run(bug.Name, func(t *testing.T) {
 			if *bugSeeds == 1 { // with more seeds, the rates are a measurement, which needs the whole machine
-				t.Parallel()
+				clitest.Parallel(t)
 			}
 			var took []time.Duration
 			runs := 0

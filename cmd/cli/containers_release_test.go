@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -112,19 +113,19 @@ func TestEtcdCutInTwo(t *testing.T) {
 
 func TestNATSInContainers(t *testing.T) {
 	needContainers(t, "nats")
-	t.Parallel()
+	clitest.Parallel(t)
 	live(t, child.Valid, natsElections.run(t, "--fleet docker --target nats", "kill one", "isolate one")...)
 }
 
 func TestNetworkFaultsInContainers(t *testing.T) {
 	needContainers(t)
-	t.Parallel()
+	clitest.Parallel(t)
 	live(t, child.Valid, fastElections.run(t, "--fleet docker", "unplug leader", "loss:some one", "pause leader")...)
 }
 
 func TestUnsyncedWritesAreLostInContainers(t *testing.T) {
 	needContainers(t, "etcd")
-	t.Parallel()
+	clitest.Parallel(t)
 	faults := timetable{hold: time.Second, rest: 2 * time.Second, tail: slowElections.tail}
 	_, stderr := live(t, child.Invalid,
 		faults.run(t, "--fleet docker --target etcd --target-flag unsafe-no-fsync=true --recover-timeout 10s", "power:lost all")...)
@@ -133,7 +134,7 @@ func TestUnsyncedWritesAreLostInContainers(t *testing.T) {
 
 func TestAnUpgradeAndARestoreInContainers(t *testing.T) {
 	needContainers(t, "etcd", "etcd@v3.6.16")
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, _ := live(t, child.Valid, append(strings.Fields("run --fleet docker --target etcd@v3.6.16,v3.7.5 --nodes 3 --seed 1 "+
 		"--time-limit 40s --workload register --restore --nemesis upgrade=1s/5s+partition,power@one"), "-o", t.TempDir())...)
 	require.Regexp(t, `upgrade +valid`, stdout)
@@ -167,10 +168,10 @@ func TestNothingOutlivesAKilledControllerInContainers(t *testing.T) {
 // Reads that are documented as possibly stale are caught and drawn in the report.
 func TestStaleReadsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul")
-	t.Parallel()
+	clitest.Parallel(t)
 	for target, weaker := range map[string]string{"etcd": "--serializable", "consul": "--consistency stale"} {
 		t.Run(target, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			stdout, _ := live(t, child.Invalid, untilStale.run(t, staleReads+" --verbose --fleet docker --target "+target+" "+weaker, "isolate leader")...)
 			require.Regexp(t, notLinearizable, stdout)
 			require.Regexp(t, `leader +valid`, stdout)

@@ -32,7 +32,7 @@ import (
 // The targets take turns: four clusters in containers saturate two cores, and a starved run has no verdict.
 func TestRunsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul")
-	t.Parallel()
+	clitest.Parallel(t)
 	for target, tt := range map[string]timetable{"raft": fastElections, "etcd": slowFailovers, "consul": slowFailovers} {
 		t.Run(target, func(t *testing.T) {
 			stdout, _ := live(t, child.Valid, tt.run(t, "--fleet docker --target "+target, "kill leader", "isolate leader")...)
@@ -77,7 +77,7 @@ func desktopEngine(t *testing.T) string {
 
 func TestDeepFaultsThroughForwardedPorts(t *testing.T) {
 	needContainers(t, "etcd")
-	t.Parallel()
+	clitest.Parallel(t)
 	environment := append(os.Environ(), "DOCKER_HOST="+desktopEngine(t))
 	doctor := exec.Command(os.Args[0], "doctor", "--timeout", "1m")
 	doctor.Env = environment
@@ -95,12 +95,12 @@ func TestDeepFaultsThroughForwardedPorts(t *testing.T) {
 // Every target passes the conformance suite in containers.
 func TestTargetsInContainers(t *testing.T) {
 	needContainers(t, "etcd", "consul", "redis", "zookeeper")
-	t.Parallel()
+	clitest.Parallel(t)
 	c := Default()
 	options := c.parts(pflag.NewFlagSet("", pflag.ContinueOnError))
 	for name, entry := range c.Targets {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			target, err := options.NewTarget[name](target.Config{Version: entry.Version})
 			require.NoError(t, err)
 			defer func() { require.NoError(t, targetset.Close(target)) }()

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -74,7 +75,7 @@ func commandLines(t *testing.T) (lines []string) {
 
 // A killed controller leaves no node running, and its history can still be checked.
 func TestAKilledController(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	c := startController(t)
 	require.Len(t, c.nodes(t), 5)
 	require.NoError(t, c.cmd.Process.Kill())
@@ -88,7 +89,7 @@ func TestAKilledController(t *testing.T) {
 
 // Ctrl-C heals the faults, then saves and checks the partial history.
 func TestAnInterruptedController(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	c := startController(t)
 	require.NoError(t, c.cmd.Process.Signal(syscall.SIGINT))
 	err := c.cmd.Wait()
@@ -108,7 +109,7 @@ func TestAnInterruptedController(t *testing.T) {
 
 // A second signal exits immediately, with a message about leftovers.
 func TestASecondInterrupt(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	c := startController(t)
 	require.NoError(t, c.cmd.Process.Signal(syscall.SIGINT))
 	require.NoError(t, c.cmd.Process.Signal(syscall.SIGTERM))

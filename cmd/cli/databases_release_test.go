@@ -10,11 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 // Each violation here has a control run without it.
 func TestTheExampleDatabases(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	const (
 		all    = "--workload append,wr,set,bank,counter"
 		weaker = "isolation=repeatable read"

@@ -12,14 +12,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 func TestRollingUpgrades(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd", "etcd@v3.6.16")
 	for _, target := range []string{"etcd@v3.6.16,v3.7.5", "etcd@v3.7.5,v3.6.16"} {
 		t.Run(target, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			stdout, _ := live(t, child.Valid, append(strings.Fields("run --nodes 3 --time-limit 40s --seed 1 --workload register "+
 				"--nemesis upgrade=1s/5s+partition,kill --target "+target), "-o", t.TempDir())...)
 			require.Regexp(t, `upgrade +valid`, stdout)
@@ -28,14 +29,14 @@ func TestRollingUpgrades(t *testing.T) {
 }
 
 func TestEtcdIsRestored(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	stdout, _ := live(t, child.Valid, slowFailovers.run(t, "--target etcd --tls --auth --restore", "isolate n1")...)
 	require.Regexp(t, `restore +valid +3 members restored`, stdout)
 }
 
 func TestEveryFormOfConfigurationRuns(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd", "consul")
 	for form := range configForms {
 		t.Run(form, func(t *testing.T) {
@@ -46,7 +47,7 @@ func TestEveryFormOfConfigurationRuns(t *testing.T) {
 }
 
 func TestAutopilotsRemovalsAreRecordedAndDrawn(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "consul")
 	out := t.TempDir()
 	args := strings.Fields("run --nodes 5 --speed 4 --workload register --time-limit 25s --rate 100 --min-rate 1 " +

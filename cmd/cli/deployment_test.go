@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 // The example files use mutual TLS and authentication.
 func TestServerConfigurations(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
-	t.Parallel()
+	clitest.Parallel(t)
 	for target, file := range map[string]string{"etcd": "etcd.yaml", "consul": "consul.hcl"} {
 		t.Run(target, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			flags := "--target " + target + " --verbose --auth --workload access,register --server-config ../../docs/examples/deployment/" + file
 			args := timetable{hold: slowFailovers.hold, rest: 2 * time.Second, tail: slowFailovers.tail}.run(t, flags, "kill leader")
 			stdout, stderr := live(t, child.Valid, args...)
@@ -30,7 +31,7 @@ func TestServerConfigurations(t *testing.T) {
 // Consul needs no tool for it. The release tier restores etcd.
 func TestConsulIsRestored(t *testing.T) {
 	needNamespaces(t, "consul")
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, _ := live(t, child.Valid, slowFailovers.run(t, "--target consul --restore --workload wait,register", "isolate n1")...)
 	require.Regexp(t, `restore +valid +3 members restored`, stdout)
 }
@@ -47,7 +48,7 @@ func TestTheEnvironmentCannotMoveEtcd(t *testing.T) {
 
 // Only the server knows that these values are wrong.
 func TestAServerThatRejectsItsSettingsIsQuoted(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	for target, c := range map[string]struct{ text, said string }{
 		"etcd":   {"ETCD_NAME=a\nGOMEMLIMIT=1GB\n", "malformed GOMEMLIMIT"},
 		"consul": {"performance { raft_multiplier = 11 }", "raft_multiplier cannot be 11"},

@@ -50,7 +50,7 @@ for line in sys.stdin:
 
 func TestDoctorPassesAMaelstromProgramThatUsesServices(t *testing.T) {
 	clitest.NeedTools(t, "python3")
-	t.Parallel()
+	clitest.Parallel(t)
 	file := "maelstrom: lin-kv\nprogram: python3\narguments: [" + writeFile(t, "proxy.py", usesServices) + "]\n"
 	code, stdout, stderr := typed(t, "doctor", "--timeout", "1m", "--target", writeFile(t, "proxy.yaml", file))
 	require.Zero(t, code, "%s%s", stdout, stderr)

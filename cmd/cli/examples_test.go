@@ -28,10 +28,10 @@ const localReadAnomaly = `(?m)is not linearizable|^(Stale read|Non-monotonic rea
 // Each example is valid as it stands, and invalid when its nodes answer reads from their own state.
 func TestDescribedExamples(t *testing.T) {
 	clitest.NeedTools(t, "python3")
-	t.Parallel()
+	clitest.Parallel(t)
 	for example, c := range exampleFiles {
 		t.Run(example, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			flags := c.flags + " --min-rate 10 --target ../../docs/examples/" + example
 			faults := []string{"isolate n2", "isolate n3"}
 			if strings.HasPrefix(example, "python/") { // programs for Maelstrom keep nothing on disk
@@ -49,7 +49,7 @@ func TestDescribedExamples(t *testing.T) {
 }
 
 func TestMisusedExamples(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	clitest.NeedTools(t, "python3")
 	code, stdout, stderr := typed(t, short(t, "--target", theStore, "--mix", "read=50,write=50", "--target-flag", "reads=loacl")...)
 	require.Equal(t, child.Error, code, "%s%s", stdout, stderr)

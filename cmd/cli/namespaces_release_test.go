@@ -24,7 +24,7 @@ import (
 func TestFaultsInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul", "etcd@v3.6.15", "etcd@v3.6.16", "zookeeper")
 	clitest.NeedTools(t, "python3")
-	t.Parallel()
+	clitest.Parallel(t)
 	for name, c := range map[string]struct {
 		timetable
 		flags, faults string
@@ -47,7 +47,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 		"described":            {fastElections, "--mix read=50,write=50 --target " + theStore, "isolate one, loss:some one"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			stdout, _ := live(t, child.Valid, c.run(t, "--fleet netns "+c.flags, strings.Split(c.faults, ", ")...)...)
 			require.FileExists(t, lastLine(stdout))
 		})
@@ -58,7 +58,7 @@ func TestFaultsInNamespaces(t *testing.T) {
 func TestRecoveryAfterALongPartition(t *testing.T) {
 	needNamespaces(t)
 	clitest.NeedTools(t, "python3")
-	t.Parallel()
+	clitest.Parallel(t)
 	long := timetable{hold: 37 * time.Second, tail: fastElections.tail}
 	for name, target := range map[string]string{
 		"raft":      "raft",
@@ -66,14 +66,14 @@ func TestRecoveryAfterALongPartition(t *testing.T) {
 		"maelstrom": root + "/docs/examples/maelstrom/register.yaml --mix read=50,write=50",
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			live(t, child.Valid, long.run(t, "--fleet netns --recover-timeout 10s --target "+target, "isolate n3")...)
 		})
 	}
 }
 
 func TestTheDefaultRunOfEtcd(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--target", "etcd", "--seed", "1")
 	require.Contains(t, stdout, "/random-faults seed 1")
@@ -102,7 +102,7 @@ const smallCluster = "--profile fixed --nodes 3 --rate 400 "
 // A real server tolerates disk errors. The test checks that system calls really failed: otherwise each fault would be a
 // plain power failure, and the run would also be valid.
 func TestDisksFailInNamespaces(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	// A leader whose disk fails is down, so the fault must outlast an election for any write to succeed.
 	stdout, _ := live(t, child.Valid, slowElections.run(t, "--target etcd --fleet netns", "disk-error:sync one", "disk-error:write leader", "disk-error:full one")...)
@@ -121,7 +121,7 @@ func TestDisksFailInNamespaces(t *testing.T) {
 
 // A real server stops at the named failpoint, even in code that only an operator's request reaches.
 func TestFailpointsInNamespaces(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	schedule := filepath.Join(t.TempDir(), "faults.yaml")
 	require.NoError(t, os.WriteFile(schedule, []byte(`faults:
@@ -154,7 +154,7 @@ func TestFailpointsInNamespaces(t *testing.T) {
 // Under a partition, two Redis servers accept writes and two clients hold one lock.
 func TestRedisInNamespaces(t *testing.T) {
 	needNamespaces(t, "redis")
-	t.Parallel()
+	clitest.Parallel(t)
 	live(t, child.Valid, short(t, "--target", "redis", "--nodes", "3", "--fleet", "netns", "--nemesis", "none")...)
 	const split = smallCluster + "--target redis --nemesis partition:isolate@leader=7s/1s --time-limit 24s "
 	trySeeds(t, split+"--workload lock --fencing=false", "mutex")
@@ -166,7 +166,7 @@ func TestRedisInNamespaces(t *testing.T) {
 // recovery). Neither happens with --sync always.
 func TestNATSInNamespaces(t *testing.T) {
 	needNamespaces(t, "nats")
-	t.Parallel()
+	clitest.Parallel(t)
 	trySeeds(t, smallCluster+"--target nats --nemesis power@all=300ms/12s --time-limit 14s", "linear", "recovery")
 	blackout := timetable{hold: 300 * time.Millisecond, tail: natsElections.tail}
 	live(t, child.Valid, blackout.run(t, "--target nats --fleet netns --sync always", "power:lost all")...)
@@ -175,14 +175,14 @@ func TestNATSInNamespaces(t *testing.T) {
 // An isolated ZooKeeper server closes its clients' connections, but a delayed one serves stale reads.
 func TestLocalReadsOfZooKeeper(t *testing.T) {
 	needNamespaces(t, "zookeeper")
-	t.Parallel()
+	clitest.Parallel(t)
 	trySeeds(t, smallCluster+"--target zookeeper --consistency local --nemesis delay --mix read=80,write=20 --fail-fast", "linear")
 }
 
 // A run with default settings finds a bug planted in a real server's source.
 func TestABugOfARealServer(t *testing.T) {
 	needNamespaces(t, "etcd@v3.6.16+bugs")
-	t.Parallel()
+	clitest.Parallel(t)
 	trySeeds(t, "--target etcd --bug etcd-read-local --workload register --fail-fast", "linear")
 }
 

@@ -32,10 +32,10 @@ import (
 // Without a container engine, real servers run in namespaces.
 func TestServersInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
-	t.Parallel()
+	clitest.Parallel(t)
 	for _, target := range []string{"etcd", "consul"} {
 		t.Run(target, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			cmd := exec.Command(os.Args[0], slowFailovers.run(t, "--target "+target, "kill leader", "isolate leader")...)
 			cmd.Env = append(os.Environ(), "DOCKER_HOST=unix:///nowhere/docker.sock")
 			output := clitest.LiveProcess(t, cmd)
@@ -49,7 +49,7 @@ func TestServersInNamespaces(t *testing.T) {
 // etcd's serializable reads are documented as possibly stale, and the run catches them.
 func TestStaleReadsInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd")
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, stderr := live(t, child.Invalid, untilStale.run(t, "--target etcd --fleet netns --serializable "+staleReads, "isolate leader")...)
 	require.Regexp(t, notLinearizable, stdout)
 	require.Contains(t, stderr, "(fleet netns)")
@@ -58,7 +58,7 @@ func TestStaleReadsInNamespaces(t *testing.T) {
 // Every target passes the conformance suite in namespaces.
 func TestTargetsInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul", "nats", "redis", "zookeeper")
-	t.Parallel()
+	clitest.Parallel(t)
 	if !netns.Inside() {
 		var said bytes.Buffer
 		code, err := netns.Enter(t.Context(), []string{"-test.run=^TestTargetsInNamespaces$", "-test.v"}, nil, &said, &said)
@@ -92,7 +92,7 @@ func TestAsAPlainUser(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("all tests already run as a plain user")
 	}
-	t.Parallel()
+	clitest.Parallel(t)
 	const nobody = 65534
 	dir := t.TempDir()
 	program := filepath.Join(dir, "sunder")

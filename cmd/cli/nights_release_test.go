@@ -27,7 +27,7 @@ var recordNights = flag.Bool("record-nights", false, "write the missing records 
 // The guide's script runs ten nights of a real store, and then some with mishaps and with etcd. With -artifacts, the
 // page of each morning is kept.
 func TestTenNights(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	clitest.NeedTools(t, "python3")
 	needNamespaces(t, "etcd", "etcd@v3.6.16")
 	dir := t.TempDir()

@@ -145,7 +145,7 @@ func (n playedNight) requireMorning(t *testing.T, out, memory string) {
 // TestTenNights, of the release tier, writes the missing records if it is given -record-nights. The first ten have the
 // format of release e9c5298d.
 func TestTenRecordedNights(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	memory := t.TempDir()
 	for i, n := range tenNights {
 		if n.unrecorded {
@@ -176,7 +176,7 @@ func TestTenRecordedNights(t *testing.T) {
 
 // The record is that of a real night of the shipped suite. The README has a picture of its first screen on a phone.
 func TestAGreenNightSaysWhatItShowed(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out, memory := t.TempDir(), t.TempDir()
 	code, stdout, stderr := typed(t, "merge", "--memory", memory, out, filepath.Join(nightsData, "green"))
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)

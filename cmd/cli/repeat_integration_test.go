@@ -34,7 +34,7 @@ func measuredFile(t *testing.T, text string) string {
 }
 
 func TestRepeat(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	unmeasured := writeFile(t, "r.yaml", untilItShows+"nemesis: none")
 	measured := measuredFile(t, uncheckedCAS+"nemesis: none")
 	idle := measuredFile(t, uncheckedCAS+`schedule: {faults: ["when behind:100000000 kill n1 for 100ms"]}`)
@@ -49,7 +49,7 @@ func TestRepeat(t *testing.T) {
 		"an idle step":   {idle, "--target raft --tries 1", child.Unknown, "acted in 0 of 1 round"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			args := []string{"repeat", c.file, "-o", t.TempDir()}
 			code, stdout, stderr := typed(t, append(args, strings.Fields(c.flags)...)...)
 			t.Log(stdout, stderr)
@@ -64,7 +64,7 @@ func TestRepeat(t *testing.T) {
 
 // The file says that its own server always shows the bug, but that server does not have it.
 func TestAnEditedFileDoesNotKeepItsRate(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	stdout := requireExit(t, child.Invalid, "repeat", writeFile(t, "r.yaml", untilItShows+"nemesis: none"), "--measure", "-o", out)
 	r, err := reproducer.Read(filepath.Join(out, reproducer.File))
@@ -85,7 +85,7 @@ func TestAnEditedFileDoesNotKeepItsRate(t *testing.T) {
 }
 
 func TestANamedServerStartsNoProgramOfTheReproducer(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	dir := t.TempDir()
 	program, marker := filepath.Join(dir, "theirs"), filepath.Join(dir, "started")
 	clitest.WriteProgram(t, program, []byte("#!/bin/sh\ntouch "+marker))
@@ -103,7 +103,7 @@ func TestANamedServerStartsNoProgramOfTheReproducer(t *testing.T) {
 }
 
 func TestRepeatKeepsTheUsersDirectory(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	empty := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(t.TempDir(), link))
@@ -116,7 +116,7 @@ func TestRepeatKeepsTheUsersDirectory(t *testing.T) {
 }
 
 func TestARegressionTestMustBeAbleToShowItsFinding(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	for finding, want := range map[string]int{"linear/lost-update": child.Valid, "lease/broken-lease": child.Unknown} {
 		file := writeFile(t, "r.yaml", strings.Replace(uncheckedCAS, "linear/lost-update", finding, 1)+"nemesis: none")
 		suite := writeFile(t, "s.yaml", fmt.Sprintf("runs: [{name: r, reproducer: %q, target: raft}]", file))
@@ -126,10 +126,10 @@ func TestARegressionTestMustBeAbleToShowItsFinding(t *testing.T) {
 }
 
 func TestOnlyTheNamedCheckerEndsTheLoad(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	for checker, first := range map[string]time.Duration{"linear": time.Minute, "leader": 2 * time.Second} {
 		t.Run(checker, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			args := strings.Fields("run --profile fixed --bug cas-unchecked --nemesis none --nodes 1 --keys 1 --rate 400")
 			args = append(args, "--fail-fast-on", checker, "-o", t.TempDir())
 			var code int

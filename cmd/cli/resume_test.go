@@ -16,7 +16,7 @@ import (
 
 // The suite dies while only the history has the violation.
 func TestAKilledSuiteKeepsItsViolation(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	file := writeFile(t, "mine.yaml", `
 flags: {time-limit: 10m, rate: 300, nodes: 1, profile: fixed, bug: cas-unchecked}
 runs: [{fleet: local, nemesis: none, expect: "invalid:log"}]`)

@@ -15,11 +15,12 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 func TestARunOfTheCorrectRaft(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, stderr := live(t, child.Valid, short(t)...)
 	require.Contains(t, stdout, "VALID  raft/register/mix seed 1")
 	require.True(t, strings.HasPrefix(stderr, "Testing raft on 5 nodes (fleet local) for 5s with seed 1.\n"), stderr)
@@ -53,7 +54,7 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 
 // Headlines call the default nemesis random-faults and files call it watch, whichever name was typed.
 func TestTheDefaultNemesisHasAPlainName(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	_, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--profile=fixed", "--nodes=3", "--rate=100", "--seed=1",
 		"--nemesis=random-faults", "--time-limit=1s") // any verdict will do
 	require.Contains(t, stderr, "Nemesis: random-faults.")
@@ -69,13 +70,13 @@ func TestTheDefaultNemesisHasAPlainName(t *testing.T) {
 // A violation in a live run is found and drawn in the report. Neither bug needs a race: an isolated node serves stale
 // reads, and most compare-and-sets should fail.
 func TestPlantedBugsAreFound(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	for bug, args := range map[string][]string{
 		"stale-read":    untilStale.run(t, staleReads, "isolate leader"),
 		"cas-unchecked": short(t, "--nemesis", "none"),
 	} {
 		t.Run(bug, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			stdout, _ := untilFound(t, append(args, "--bug", bug)...)
 			require.Regexp(t, notLinearizable, stdout)
 			require.Contains(t, stdout, "INVALID")
@@ -93,7 +94,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 
 // With --format json, standard output is exactly one JSON document.
 func TestRunJSONOutput(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	stdout, stderr := untilFound(t, short(t, "--format", "json", "--bug", "cas-unchecked", "--nemesis", "none", "-o", out)...)
 	var got struct {
@@ -127,7 +128,7 @@ func TestRunJSONOutput(t *testing.T) {
 
 // A single node is a valid cluster, although there is no other node to compare its state with.
 func TestOneNode(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	// Nothing succeeds during its faults, so the time between them must outlast a restart.
 	alone := timetable{hold: 300 * time.Millisecond, rest: 2500 * time.Millisecond, tail: 2 * time.Second}
 	stdout, _ := live(t, child.Valid, alone.run(t, "--nodes 1 --verbose", "kill n1", "pause n1")...)
@@ -136,14 +137,14 @@ func TestOneNode(t *testing.T) {
 
 // A mix of only compare-and-sets still initializes its keys, so that some succeed.
 func TestCompareAndSetsAlone(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, _ := live(t, child.Valid, short(t, "--mix", "cas=1", "--nemesis", "none", "--time-limit", "3s", "-v")...)
 	require.Regexp(t, `stats +valid +cas [1-9]\d+ ok`, stdout)
 }
 
 // A missed planted bug shows in the exit code, the summary and the index, along with its reproduction command.
 func TestAMissedBug(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	code, stdout, stderr := typed(t, short(t, "--bug", "forget-vote", "--nemesis", "none", "--time-limit", "2s", "--min-rate", "5", "-o", out)...)
 	require.Equal(t, child.Unknown, code, "%s%s", stdout, stderr)
@@ -158,7 +159,7 @@ func TestAMissedBug(t *testing.T) {
 
 // Failing to write results is an error. It leaves no partial file, and prints no path of a missing one.
 func TestAFullDisk(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	cmd := exec.Command("sh", "-c", `ulimit -f 24; exec "$0" "$@"`, os.Args[0], "run", "--profile", "fixed", "-q", "-o", out, "--nodes", "3", "--nemesis", "none", "--rate", "10", "--clients", "3", "--keys", "1",
 		"--time-limit", "3s", "--seed", "3")
@@ -182,7 +183,7 @@ func TestAFullDisk(t *testing.T) {
 
 // A cluster that never serves is a harness error, not a violation or a pass.
 func TestAClusterThatDoesNotServe(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	code, stdout, stderr := typed(t, short(t, "--target-flag", "election-timeout=1m", "--launch-timeout", "1s")...)
 	require.Equal(t, child.Error, code)
 	require.Contains(t, stderr, "the cluster does not serve")

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
@@ -30,7 +31,7 @@ func statusesOf(runs []score.Run) map[string]score.Status {
 }
 
 func TestAScoreFindsABug(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	stdout := requireExit(t, child.Valid, scoreWithoutFaults(out, "--bugs cas-unchecked --right 0 --time-limit 3m")...)
 	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
@@ -40,7 +41,7 @@ func TestAScoreFindsABug(t *testing.T) {
 }
 
 func TestScore(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	args := scoreWithoutFaults(out, "--bugs forget-vote --right 1 --time-limit 2s")
 	code, stdout, stderr := typed(t, args...)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
@@ -86,7 +87,7 @@ func TestSearchRefusesBadFlags(t *testing.T) {
 
 // No fault begins within the time limit, so each search is one short run that is unknown.
 func TestShardsOfASearchMergeAndContinue(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	dir := t.TempDir()
 	searchIn := func(out string, more ...string) {
 		args := strings.Fields("search --time-budget 1ms --nodes 1 --time-limit 300ms --nemesis kill=1s/1h -o")
@@ -108,7 +109,7 @@ func TestShardsOfASearchMergeAndContinue(t *testing.T) {
 }
 
 func TestIdlePausesTheClients(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	typed(t, strings.Fields("run --profile fixed --nodes 1 --rate 500 --time-limit 3s --nemesis idle=400ms/400ms -o "+out)...)
 	h, _, err := history.ReadDir(filepath.Join(out, "latest"))

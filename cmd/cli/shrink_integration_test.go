@@ -11,12 +11,13 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
 // A violation that needs no faults and little load shrinks to a minimal run.
 func TestARunIsShrunk(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, _ := untilFound(t, short(t, "--bug", "cas-unchecked", "--nemesis", "none", "--seed", "3", "--keys", "1", "--clients", "2")...)
 	dir := filepath.Dir(lastLine(stdout))
 	out := filepath.Join(t.TempDir(), "shrunk")

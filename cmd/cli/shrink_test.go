@@ -5,11 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
 func TestShrinkNamesAServerThatCanHaveTheFix(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	f := shrinkFlags{app: app{Catalogue: Default()}}
 	for name, test := range map[string]struct {
 		flags reproducer.Flags

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -35,7 +36,7 @@ func TestAChildEndsInOrder(t *testing.T) {
 			if c.fleet == "netns" {
 				needNamespaces(t)
 			}
-			t.Parallel()
+			clitest.Parallel(t)
 			dir := t.TempDir()
 			args := []string{"run", "--quiet", "--out", filepath.Dir(dir), "--dir=" + dir, "--fleet", c.fleet}
 			args = append(args, strings.Fields("--profile fixed --nodes 1 --nemesis none --rate 200 --time-limit 10m")...)
@@ -82,7 +83,7 @@ func TestALostTerminalEndsARunInOrder(t *testing.T) {
 		"another broken pipe": {"env", "4s", syscall.SIGPIPE, child.Valid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			if c.signal == syscall.SIGHUP && c.want == child.Interrupted {
 				allowHangUps(t)
 			}

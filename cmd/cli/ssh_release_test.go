@@ -29,7 +29,7 @@ var moments = flag.Int("ssh.moments", 10, "how often each process of a run over 
 func TestNoFaultOutlivesItsRun(t *testing.T) {
 	for victim := range victims {
 		t.Run(victim, func(t *testing.T) {
-			t.Parallel()
+			clitest.Parallel(t)
 			if !clitest.Isolated(t) {
 				return
 			}
@@ -43,7 +43,7 @@ func TestNoFaultOutlivesItsRun(t *testing.T) {
 
 // If the agents and their guards all hang, the kernel ends the cuts.
 func TestCutsExpire(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	if !clitest.Isolated(t) {
 		return
 	}
@@ -61,7 +61,7 @@ func TestCutsExpire(t *testing.T) {
 }
 
 func TestClocksFailpointsAndARestoreOverSSH(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	newEtcd := Default().parts(pflag.NewFlagSet("", pflag.ContinueOnError)).NewTarget["etcd"]
 	etcd, err := newEtcd(target.Config{Version: Default().Targets["etcd"].Version})

@@ -28,7 +28,7 @@ import (
 )
 
 func TestSSH(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	if !clitest.Isolated(t) {
 		return

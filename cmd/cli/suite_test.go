@@ -16,6 +16,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
@@ -104,7 +105,7 @@ runs:
 
 // Ctrl-C signals the whole process group. The current run is still checked and reported, and earlier outcomes are kept.
 func TestAnInterruptedSuite(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	file := writeFile(t, "mine.yaml", `
 flags: {time-limit: 60s, rate: 300}
 runs:

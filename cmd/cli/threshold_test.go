@@ -10,10 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/clitest"
 )
 
 func TestThresholdsSetTheExitCode(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	stdout, _ := live(t, child.Valid, timetable{hold: 3 * fastElections.hold, tail: fastElections.tail}.run(t,
 		"--threshold failover.max<1m", "kill leader")...)
 	require.Regexp(t, `threshold +valid +failover.max<1m holds`, stdout)

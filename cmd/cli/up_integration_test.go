@@ -17,7 +17,7 @@ import (
 
 // Interactive commands are executed and recorded; the run is checked and can be replayed.
 func TestInteractiveFaults(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	out := t.TempDir()
 	code, said := clitest.RetryStarved(t, func() (int, string) {
 		return ran(t, "wait 1s\nisolate leader for 1s\nwait 2s\nkill n2\nfrobnicate\nstatus\nwait 500ms\nheal\nwait 2s\n",
@@ -81,7 +81,7 @@ func (b background) awaitCalls(t *testing.T) {
 
 // A violation found during an interactive session shows in the status, and determines the verdict.
 func TestInteractiveRunFindsViolation(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	b := inBackground(t, "--bug", "cas-unchecked")
 	code, said := b.do(t, "isolate leader for 1s")
 	require.Zero(t, code, said)
@@ -96,7 +96,7 @@ func TestInteractiveRunFindsViolation(t *testing.T) {
 
 // A cluster can run in the background and receive faults from another terminal.
 func TestAClusterInTheBackground(t *testing.T) {
-	t.Parallel()
+	clitest.Parallel(t)
 	var b background
 	code, said := clitest.RetryStarved(t, func() (int, string) {
 		b = inBackground(t)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/cmd/child"
 )
 
 // IsolatedEnv is set in the process of a test that is [Isolated].
@@ -17,6 +19,7 @@ const IsolatedEnv = "SUNDER_TEST_ISOLATED"
 
 // Isolated reports whether a test runs in its own network, mount and PID namespaces. If not, it repeats the test in
 // new ones, and the caller returns. The test then reaches only what it creates, and leaves no process behind.
+// If the test fails with a run that was starved, it is retried as a whole.
 func Isolated(t testing.TB) bool {
 	if os.Getenv(IsolatedEnv) != "" {
 		Shell(t, "ip link set lo up && mount -t tmpfs tmpfs /run")
@@ -37,15 +40,21 @@ func Isolated(t testing.TB) bool {
 			args = append(args, "-"+f.Name+"="+f.Value.String())
 		}
 	})
-	cmd := exec.CommandContext(t.Context(), "unshare", args...)
-	cmd.Env = append(os.Environ(), IsolatedEnv+"=1")
-	output, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(output))
+	code, output := RetryStarved(t, func() (int, string) {
+		cmd := exec.CommandContext(t.Context(), "unshare", args...)
+		cmd.Env = append(os.Environ(), IsolatedEnv+"=1")
+		output, err := cmd.CombinedOutput()
+		if err != nil {
+			return child.Unknown, fmt.Sprintf("%s%v", output, err)
+		}
+		return child.Valid, string(output)
+	})
+	require.Equal(t, child.Valid, code, output)
 	if benchmark {
-		fmt.Print(string(output))
+		fmt.Print(output)
 		b.SkipNow() // the figures are those of the inner process
 	}
-	require.Contains(t, string(output), "--- PASS: "+t.Name())
-	t.Log(string(output))
+	require.Contains(t, output, "--- PASS: "+t.Name())
+	t.Log(output)
 	return false
 }

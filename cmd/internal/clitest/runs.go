@@ -15,18 +15,23 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// starvedRun matches the summary of a run that has no verdict because the machine was busy.
-var starvedRun = regexp.MustCompile(`(?m)^UNKNOWN  .*; the machine was starved`)
+// starvedRun matches the summary of a run that has no verdict because the machine was busy. A test's log indents it.
+var starvedRun = regexp.MustCompile(`(?m)^\s*UNKNOWN  .*; the machine was starved`)
 
 // RetryStarved calls run, and once more if the verdict was unknown on a starved machine. Any other outcome is final.
-func RetryStarved(t *testing.T, run func() (code int, output string)) (code int, output string) {
+// The second attempt runs alone, because the tests that call [Parallel] would starve it again.
+func RetryStarved(t testing.TB, run func() (code int, output string)) (code int, output string) {
 	t.Helper()
 	code, output = run()
-	if code == child.Unknown && starvedRun.MatchString(output) {
-		t.Logf("retrying once, because the machine was busy:\n%s", output)
-		return run()
+	if code != child.Unknown || !starvedRun.MatchString(output) {
+		return code, output
 	}
-	return code, output
+	if os.Getenv(IsolatedEnv) != "" {
+		return code, output // only the outer process can wait for the other tests, so Isolated retries
+	}
+	t.Logf("retrying alone, because the machine was busy:\n%s", output)
+	holdMachine(t, &machine)
+	return run()
 }
 
 // KillWhen starts a command, and kills it and its runs once a condition holds.

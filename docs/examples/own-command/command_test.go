@@ -28,8 +28,8 @@ func TestTheCommand(t *testing.T) {
 	require.Contains(t, said, "sums have all of")
 	// The checker sees only the finished history, so --fail-fast could not end a long run early.
 	for _, limit := range []string{"10s", "30s", "90s"} {
-		if code, said = ran(t, "--target-flag", "sum=reachable", "--time-limit", limit); code == 1 {
-			break
+		if code, said = ran(t, "--target-flag", "sum=reachable", "--time-limit", limit); code != 0 && code != 2 {
+			break // neither valid nor unknown
 		}
 	}
 	require.Equal(t, 1, code, said)
