@@ -36,7 +36,7 @@ func talliesOf(runs ...run) tallies {
 	all := tallies{}
 	for _, r := range runs {
 		for _, bug := range r.Bugs {
-			t := tally{runs: 1, exposure: time.Duration(r.Took * float64(time.Second))}
+			t := tally{runs: 1, exposure: r.exposure()}
 			if _, ok := r.Triggered[bug]; ok {
 				t.triggered = 1
 			}

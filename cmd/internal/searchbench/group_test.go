@@ -8,13 +8,13 @@ import (
 
 // enoughFinds is the number of finds after which a bug stays off. More would hardly change its chance, and its harm
 // hides other bugs.
-const enoughFinds = 4
+const enoughFinds = 2
 
 // maxHidden is the largest expected share of a bug's runs in which a bug that can hide it is triggered too.
 const maxHidden = 0.25
 
-// triggerShare estimates the share of runs that trigger the bug. It begins at one half.
-func (t tally) triggerShare() float64 { return float64(t.triggered+1) / float64(t.runs+2) }
+// triggerShare estimates the share of runs that trigger the bug. It begins at one in five.
+func (t tally) triggerShare() float64 { return (float64(t.triggered) + 0.2) / float64(t.runs+1) }
 
 // nextGroup returns the bugs to switch on in the next run: as many as do not hide each other. Those with the least
 // exposure tend to come first. The order is random, so that a bug does not keep meeting one turn of the search.

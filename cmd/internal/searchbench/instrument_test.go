@@ -95,7 +95,7 @@ func TestGroups(t *testing.T) {
 		"one symptom":                {tallies{stale: always, alsoStale: always}, [][]string{{stale}, {alsoStale}}},
 		"one symptom, rare triggers": {tallies{hangs: seldom, alsoHangs: seldom}, [][]string{{hangs, alsoHangs}}},
 		"one trigger is not rare":    {tallies{hangs: seldom, alsoHangs: always}, [][]string{{hangs}, {alsoHangs}}},
-		"unknown triggers":           {tallies{hangs: {}, alsoHangs: {}}, [][]string{{hangs}, {alsoHangs}}},
+		"unknown triggers":           {tallies{hangs: {}, alsoHangs: {}}, [][]string{{hangs, alsoHangs}}},
 		"enough finds":               {tallies{stale: {found: enoughFinds}, hangs: always}, [][]string{{hangs}}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -25,6 +25,7 @@ type run struct {
 	Status reports.Status `json:"status"`
 	// Took includes the start of the cluster, the checkers, and the search's own work.
 	Took float64 `json:"took"`
+	Load float64 `json:"load,omitempty"`
 	// Bugs are those that were on. Triggered has the time of each one's first trigger.
 	Bugs       []string           `json:"bugs"`
 	Triggered  map[string]float64 `json:"triggered,omitempty"`
@@ -39,6 +40,19 @@ type violation struct {
 }
 
 func seconds(d time.Duration) float64 { return math.Round(10*d.Seconds()) / 10 }
+
+// aroundLoad is how much longer than its load a run without a violation usually takes.
+const aroundLoad = 8
+
+// exposure returns the time that the run adds to the exposure of its bugs. A broken cluster can hold a run up for
+// minutes after its load. A search for a single bug does not lose that time before it has found the bug.
+func (r run) exposure() time.Duration {
+	took := r.Took
+	if len(r.Violations) > 0 && r.Load > 0 {
+		took = min(took, r.Load+aroundLoad)
+	}
+	return time.Duration(took * float64(time.Second))
+}
 
 // observe adds what a history and its results show.
 func (r *run) observe(h *history.History, results []checking.Result) {

@@ -10,11 +10,17 @@ const (
 	staleRead   = " linear/ kv/stale-read tree/ cycles/ wakeup/wrong-answer "
 	brokenWatch = " watch/ "
 	brokenLease = " lease/ kv/wrong-answer/(early-expiry|wrong-lease-state) mutex/ fencing/ "
-	hang        = " recovery/no-recovery "
+	hang        = " recovery/no-recovery/member-hangs recovery/no-recovery "
+	noLeader    = " recovery/no-recovery/majority-has-no-leader recovery/no-recovery(/majority-cannot-write|$) "
+	lateExpiry  = " lease/broken-lease/never-expired recovery/no-recovery(/lease-|/lock-|/stuck-keepalive|$) "
+	// A part of etcd that a snapshot does not restore goes on with the database that was closed.
+	closedDatabase = " log/panic/nil-dereference/common-inbucket-rootpage "
 	// A member cannot start if its database is older than its last snapshot.
 	databaseBehind = " recovery/no-restart/.*backend log/.*(recover-backend|recoversnapshot) "
+	// etcd stops all writes when its members notice that they differ.
+	noticedCorruption = " log/.*(corrupt|mismatch|range-failed|hashes-must-match) recovery/no-recovery(/stuck-writes|$) "
 	// A member with the wrong keys can give any wrong answer.
-	wrongKeys = " state/diverged-state kv/ linear/ tree/ cycles/ watch/ wakeup/ lease/ log/.*(corrupt|mismatch|range-failed) "
+	wrongKeys = " state/diverged-state kv/ linear/ tree/ cycles/ watch/ wakeup/ lease/ fencing/ " + noticedCorruption
 	// The Raft libraries panic at some violations of their invariants.
 	wrongLog = " wire/ stored/ leader/ log/panic/.*(raft-raftlog|raft-raft-processlogs|raft-unstable|tocommit) " + wrongKeys
 	// A member with the wrong list of members can also refuse a change of it.
@@ -27,7 +33,7 @@ var symptoms = map[string]string{
 	"consul-barrier-ends-duties":        hang + brokenLease,
 	"consul-check-session-any":          "tree/wrong-answer",
 	"consul-commit-old-term":            "wire/old-term-commit" + wrongKeys,
-	"consul-expiry-not-retried":         "lease/broken-lease" + hang,
+	"consul-expiry-not-retried":         lateExpiry,
 	"consul-failed-dial-never-repeated": hang,
 	"consul-follower-counted-twice":     staleRead,
 	"consul-idle-write-answered-early":  staleRead,
@@ -57,7 +63,7 @@ var symptoms = map[string]string{
 	"consul-wait-outlives-store":        "wakeup/missed-wakeup",
 	"consul-write-forwarded-again":      staleRead,
 
-	"etcd-alarms-not-restored":         "state/diverged-state/alarms" + wrongKeys + hang,
+	"etcd-alarms-not-restored":         "state/diverged-state/alarms" + closedDatabase + wrongKeys,
 	"etcd-append-after-compaction":     "log/panic/.*raft-raftlog log/panic/.*raft-unstable wire/",
 	"etcd-apply-twice":                 wrongKeys,
 	"etcd-campaign-in-snapshot":        "log/panic/.*raft-raft-hup log/panic/.*hasunappliedconfchanges",
@@ -65,30 +71,30 @@ var symptoms = map[string]string{
 	"etcd-commit-unmatched":            wrongKeys + wrongLog,
 	"etcd-compact-hangs":               "recovery/no-recovery/stuck-compact",
 	"etcd-compact-newest":              "log/.*range-failed" + wrongKeys,
-	"etcd-compaction-not-resumed":      "state/diverged-state kv/wrong-answer/(compaction|wrong-read) log/.*(corrupt|mismatch)",
+	"etcd-compaction-not-resumed":      "kv/wrong-answer/compaction-ignored kv/wrong-answer/wrong-read state/diverged-state watch/" + noticedCorruption,
 	"etcd-compare-local":               staleRead,
 	"etcd-created-at-oldest-revision":  wrongKeys,
-	"etcd-cut-record-fatal":            "recovery/no-restart/.*wal",
+	"etcd-cut-record-fatal":            "recovery/no-restart/discovery-failed",
 	"etcd-defrag-before-commit":        "log/.*range-failed" + wrongKeys,
 	"etcd-earlier-read-index":          staleRead,
 	"etcd-early-events-replaced":       brokenWatch,
-	"etcd-expiry-tried-once":           "lease/broken-lease kv/wrong-answer/wrong-lease-state" + hang,
+	"etcd-expiry-tried-once":           lateExpiry + "kv/wrong-answer/wrong-lease-state",
 	"etcd-first-chunk-only":            wrongKeys + "log/panic/.*mvcc",
 	"etcd-follower-drops-writes":       hang,
 	"etcd-former-lease-returns":        wrongKeys,
 	"etcd-index-before-entry":          wrongKeys,
-	"etcd-index-left-behind":           databaseBehind + "log/.*consistent-index",
+	"etcd-index-left-behind":           "log/panic/consistent-index recovery/no-restart/consistent-index" + databaseBehind,
 	"etcd-keys-not-reattached":         wrongKeys,
-	"etcd-learner-never-votes":         hang,
+	"etcd-learner-never-votes":         noLeader,
 	"etcd-lease-deletes-unwatched":     brokenWatch + "recovery/no-recovery/stuck-(lock|acquire|campaign)",
 	"etcd-lease-lasting":               "lease/broken-lease kv/wrong-answer/.*(lease|ttl)" + hang,
 	"etcd-lease-of-deposed":            brokenLease,
 	"etcd-lease-without-key":           "kv/wrong-answer/key-outlived-lease kv/wrong-answer/wrong- lease/",
-	"etcd-leases-not-restored":         "state/diverged-state/leases" + wrongKeys + "log/panic/.*(lease|lessor|mvcc)",
+	"etcd-leases-not-restored":         "state/diverged-state/leases" + closedDatabase + wrongKeys,
 	"etcd-match-survives-term":         "log/panic/.*raft-raftlog" + wrongLog,
 	"etcd-message-for-another":         "log/panic/.*raft-raftlog log/panic/.*tocommit",
 	"etcd-old-members-after-snapshot":  wrongMembers + "wire/missing-quorum",
-	"etcd-old-pre-vote-ignored":        hang,
+	"etcd-old-pre-vote-ignored":        noLeader,
 	"etcd-probe-not-repeated":          "wire/neglected-follower" + hang,
 	"etcd-progress-requests-ignored":   "watch/broken-watch/progress-not-answered",
 	"etcd-progress-too-soon":           "watch/broken-watch/progress-ahead watch/broken-watch/event-after-progress",
@@ -118,7 +124,7 @@ var symptoms = map[string]string{
 	"etcd-vote-not-saved":              "stored/unsaved-vote (wire|stored)/(unsaved|double)-vote leader/",
 	"etcd-vote-not-synced":             "wire/unsynced-ack (wire|stored)/(unsaved|double)-vote leader/ monotonic/",
 	"etcd-vote-stale-log":              "wire/stale-vote" + wrongLog,
-	"etcd-votes-not-reset":             hang,
+	"etcd-votes-not-reset":             noLeader,
 	"etcd-wal-not-synced":              "wire/unsynced-ack" + wrongLog,
 	"etcd-watch-dropped-silently":      brokenWatch,
 	"etcd-watch-goes-back":             brokenWatch + "log/panic/.*(watcher|watchablestore)",
