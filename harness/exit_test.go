@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -81,6 +82,18 @@ func TestAMemberThatIsBrieflyReady(t *testing.T) {
 		test.Target = shortLived{fake, t.Context(), new(sync.Once)}
 		_, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
+		require.Contains(t, results["recovery"].Why, "n1 cannot restart")
+	})
+}
+
+// A replacement waits for the vote of a member that cannot start. That must not keep the run from starting it again.
+func TestAMemberThatCannotRestartDuringAReplacement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{NoRestart: true}), "kill@n1=1s/1s+replace@n2=1s/3s")
+		test.Nodes = 3
+		_, results, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+		require.Equal(t, checking.Invalid, results["recovery"].Verdict, results["recovery"].Why)
 		require.Contains(t, results["recovery"].Why, "n1 cannot restart")
 	})
 }

@@ -110,7 +110,8 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 		}
 	})
 
-	err := p.restartExited(ctx) // until one of the limits ends ctx
+	// A tolerated panic would leave the rest of the run without its node, and with little to test.
+	err := restartExited(ctx, p.faults.Cluster, p.tolerant) // until one of the limits ends ctx
 	cancel()
 	limits.Wait()
 	if p.shortened { // the healed cluster still gets its usual load
@@ -163,13 +164,12 @@ func (p *loadPhase) awaitUpgrade(ctx context.Context) {
 // restartInterval is how often nodes that have exited are restarted under load.
 const restartInterval = time.Second
 
-// restartExited returns when ctx ends, or a restart fails. If the run tolerates known bugs, it restarts exited nodes
-// meanwhile, as a process supervisor would. A tolerated panic would otherwise leave the rest of the run without that
-// node, and with little to test. Any run restarts a node that a fault gave a reason to exit.
-func (p *loadPhase) restartExited(ctx context.Context) error {
+// restartExited restarts the nodes that exit, as a process supervisor would, until ctx ends or a restart fails. If all
+// is false, it restarts only those that a fault gave a reason to exit.
+func restartExited(ctx context.Context, c *control.Cluster, all bool) error {
 	for wait.Sleep(ctx, restartInterval) {
 		restarting, cancel := context.WithTimeout(context.WithoutCancel(ctx), streams.HealTimeout)
-		err := p.faults.Cluster.RestartExited(restarting, p.tolerant)
+		err := c.RestartExited(restarting, all)
 		cancel()
 		if err != nil {
 			return err

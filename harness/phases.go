@@ -206,11 +206,17 @@ func (r *runner) revive(ctx context.Context) error {
 	defer cancel()
 
 	applied := r.observer.HighestApplied()
+	var restartErr error
+	stopRestarts := r.guard.Background("the restarts", func(ctx context.Context) {
+		restartErr = restartExited(ctx, r.cluster, true) // the replacement may need the vote of a node that exits again
+	})
 	err := r.cluster.Revive(ctx)
+	stopRestarts()
+
 	r.slowNewMember = slices.ContainsFunc(r.cluster.Replaced(), func(node string) bool {
 		return r.observer.CatchingUp(node, applied, patience)
 	})
-	return err
+	return errors.Join(err, restartErr)
 }
 
 // finalReads lets the clients make their last calls, which look for lost data. served says that the cluster has
