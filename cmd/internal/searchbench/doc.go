@@ -15,6 +15,8 @@
 // Without -search.time, it only prints the figures. Parts store what a run showed and not its finds, so a corrected
 // symptom also corrects the earlier parts.
 //
+// The design "baseline" is the search of commit d2ea1358.
+//
 // To compare the search's mechanisms, apply testdata/experiment.patch in a scratch copy, and set SUNDER_EXPERIMENT=1.
 // Each run then lacks a random half of them, and its part says which, and what scenarios it played.
 package searchbench

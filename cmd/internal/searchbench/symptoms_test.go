@@ -7,9 +7,10 @@ import (
 
 // The symptoms that several bugs share.
 const (
-	staleRead   = " linear/ kv/stale-read tree/ cycles/ wakeup/wrong-answer "
-	brokenWatch = " watch/ "
-	brokenLease = " lease/ kv/wrong-answer/(early-expiry|wrong-lease-state) mutex/ fencing/ "
+	staleRead = " linear/ kv/stale-read tree/ cycles/ wakeup/wrong-answer "
+	// The checker kv learns from watches when a lease has ended.
+	brokenWatch = " watch/ kv/wrong-answer/(key-outlived-lease|wrong-read) "
+	earlyExpiry = " lease/broken-lease/early-expiry lease/broken-lease/(wrongly-gone|two-leases|came-back|renewed-after-end)  kv/wrong-answer/(early-expiry|wrong-lease-state) mutex/ fencing/ "
 	hang        = " recovery/no-recovery/member-hangs recovery/no-recovery "
 	noLeader    = " recovery/no-recovery/majority-has-no-leader recovery/no-recovery(/majority-cannot-write|$) "
 	lateExpiry  = " lease/broken-lease/never-expired recovery/no-recovery(/lease-|/lock-|/stuck-keepalive|$) "
@@ -22,15 +23,15 @@ const (
 	// A member with the wrong keys can give any wrong answer.
 	wrongKeys = " state/diverged-state kv/ linear/ tree/ cycles/ watch/ wakeup/ lease/ fencing/ " + noticedCorruption
 	// The Raft libraries panic at some violations of their invariants.
-	wrongLog = " wire/ stored/ leader/ log/panic/.*(raft-raftlog|raft-raft-processlogs|raft-unstable|tocommit) " + wrongKeys
+	wrongLog = " wire/diverged-log wire/(forgotten|missing-quorum|old-term) stored/ leader/ log/panic/.*(raft-raftlog|raft-raft-processlogs|raft-unstable|tocommit) " + wrongKeys
 	// A member with the wrong list of members can also refuse a change of it.
-	wrongMembers = " state/diverged-state/members log/panic/.*(applyconfchange|confchange|membership) " + hang
+	wrongMembers = " state/diverged-state/members log/panic/.*confchange " + hang
 )
 
 // symptoms has the violations that each bug can cause, beginning with the usual one. They are regular expressions for
 // the start of a signature. A crash counts only at the places that are named here.
 var symptoms = map[string]string{
-	"consul-barrier-ends-duties":        hang + brokenLease,
+	"consul-barrier-ends-duties":        hang + lateExpiry + earlyExpiry,
 	"consul-check-session-any":          "tree/wrong-answer",
 	"consul-commit-old-term":            "wire/old-term-commit" + wrongKeys,
 	"consul-expiry-not-retried":         lateExpiry,
@@ -38,7 +39,7 @@ var symptoms = map[string]string{
 	"consul-follower-counted-twice":     staleRead,
 	"consul-idle-write-answered-early":  staleRead,
 	"consul-last-index-only-grows":      hang + "wire/neglected-follower log/panic/.*(processlogs|log-not-found)",
-	"consul-leader-loops-overlap":       hang + brokenLease + "log/panic/.*(leaderloop|leadership)",
+	"consul-leader-loops-overlap":       hang + lateExpiry + earlyExpiry + "log/panic/.*(leaderloop|leadership)",
 	"consul-log-kept-after-snapshot":    hang + "wire/neglected-follower",
 	"consul-log-not-synced":             "wire/unsynced-ack wire/forgotten-entry" + wrongKeys,
 	"consul-missing-log-wrapped":        hang + "wire/neglected-follower",
@@ -46,8 +47,8 @@ var symptoms = map[string]string{
 	"consul-read-catching-up":           staleRead,
 	"consul-read-unconfirmed":           staleRead,
 	"consul-restore-resets-index":       wrongKeys,
-	"consul-session-not-renewed":        brokenLease,
-	"consul-session-timers-survive":     brokenLease,
+	"consul-session-not-renewed":        earlyExpiry,
+	"consul-session-timers-survive":     earlyExpiry,
 	"consul-snapshot-left-unread":       hang,
 	"consul-snapshot-not-synced":        "recovery/no-restart stored/ log/.*(snapshot|log-not-found|newraft)",
 	"consul-snapshot-overtakes":         wrongKeys,
@@ -88,7 +89,7 @@ var symptoms = map[string]string{
 	"etcd-learner-never-votes":         noLeader,
 	"etcd-lease-deletes-unwatched":     brokenWatch + "recovery/no-recovery/stuck-(lock|acquire|campaign)",
 	"etcd-lease-lasting":               "lease/broken-lease kv/wrong-answer/.*(lease|ttl)" + hang,
-	"etcd-lease-of-deposed":            brokenLease,
+	"etcd-lease-of-deposed":            earlyExpiry,
 	"etcd-lease-without-key":           "kv/wrong-answer/key-outlived-lease kv/wrong-answer/wrong- lease/",
 	"etcd-leases-not-restored":         "state/diverged-state/leases" + closedDatabase + wrongKeys,
 	"etcd-match-survives-term":         "log/panic/.*raft-raftlog" + wrongLog,
@@ -98,7 +99,7 @@ var symptoms = map[string]string{
 	"etcd-probe-not-repeated":          "wire/neglected-follower" + hang,
 	"etcd-progress-requests-ignored":   "watch/broken-watch/progress-not-answered",
 	"etcd-progress-too-soon":           "watch/broken-watch/progress-ahead watch/broken-watch/event-after-progress",
-	"etcd-promotion-not-replayed":      wrongMembers,
+	"etcd-promotion-not-replayed":      "log/panic/failed-to-nodetomember recovery/no-restart/failed-to-nodetomember" + wrongMembers,
 	"etcd-publish-gives-up":            hang,
 	"etcd-read-before-own-term":        staleRead,
 	"etcd-read-by-lease":               staleRead,
@@ -107,7 +108,7 @@ var symptoms = map[string]string{
 	"etcd-read-loop-ends":              hang,
 	"etcd-read-one-ack":                staleRead,
 	"etcd-reader-stops-unannounced":    hang,
-	"etcd-renewal-not-found":           brokenLease,
+	"etcd-renewal-not-found":           earlyExpiry,
 	"etcd-replay-truncated":            "stored/misloaded-state" + wrongLog,
 	"etcd-revoke-not-stored":           "state/diverged-state/leases" + wrongKeys,
 	"etcd-slow-txn-panics":             "log/panic/nil-dereference/.*txn-warnofexpensive",
@@ -119,7 +120,7 @@ var symptoms = map[string]string{
 	"etcd-stale-buffer-entry":          brokenWatch + wrongKeys,
 	"etcd-step-down-clears-vote":       "stored/unsaved-vote (wire|stored)/double-vote leader/",
 	"etcd-ttl-of-demoted":              "kv/wrong-answer/remaining-ttl-too-long",
-	"etcd-unreachable-is-active":       brokenLease,
+	"etcd-unreachable-is-active":       earlyExpiry,
 	"etcd-vote-alone-not-synced":       "wire/unsynced-ack (wire|stored)/(unsaved|double)-vote leader/",
 	"etcd-vote-not-saved":              "stored/unsaved-vote (wire|stored)/(unsaved|double)-vote leader/",
 	"etcd-vote-not-synced":             "wire/unsynced-ack (wire|stored)/(unsaved|double)-vote leader/ monotonic/",
