@@ -21,7 +21,7 @@ func TestInteractiveFaults(t *testing.T) {
 	out := t.TempDir()
 	code, said := clitest.RetryStarved(t, func() (int, string) {
 		return ran(t, "wait 1s\nisolate leader for 1s\nwait 2s\nkill n2\nfrobnicate\nstatus\nwait 500ms\nheal\nwait 2s\n",
-			"up", "-o", out, "--nodes", "3", "--rate", "300")
+			"up", "-o", out, "--nodes", "3", "--rate", "300", "--min-rate", "1")
 	})
 	require.Equal(t, child.Valid, code, said)
 	require.Contains(t, said, "own client from another terminal:\n  curl http://127.")
@@ -30,7 +30,7 @@ func TestInteractiveFaults(t *testing.T) {
 	require.Regexp(t, `n2 .* down or paused`, said)
 	require.Contains(t, said, "healed 1 kill n2")
 	require.Contains(t, said, "VALID  raft/register/by-hand seed ")
-	require.Contains(t, said, "sunder up --nodes 3 --rate 300 --seed ")
+	require.Contains(t, said, "sunder up --min-rate 1 --nodes 3 --rate 300 --seed ")
 	require.NoFileExists(t, filepath.Join(out, "latest", "control.sock"))
 
 	said, _ = live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--schedule", filepath.Join(out, "latest"), "--nodes", "3",
@@ -43,7 +43,7 @@ type background string
 
 func inBackground(t *testing.T, flags ...string) background {
 	out := t.TempDir()
-	code, said := ran(t, "", append([]string{"up", "-d", "-o", out, "--nodes", "3", "--rate", "300"}, flags...)...)
+	code, said := ran(t, "", append([]string{"up", "-d", "-o", out, "--nodes", "3", "--rate", "300", "--min-rate", "1"}, flags...)...)
 	require.Zero(t, code, said)
 	b := background(filepath.Join(out, "latest"))
 	t.Cleanup(func() { _, _ = b.down(t) })

@@ -17,6 +17,9 @@ import (
 // IsolatedEnv is set in the process of a test that is [Isolated].
 const IsolatedEnv = "SUNDER_TEST_ISOLATED"
 
+// starvedRun matches the summary of a starved run without a verdict, in the log of a test that may have other runs.
+var starvedRun = regexp.MustCompile(`(?m)^\s*UNKNOWN  .*; the machine was starved`)
+
 // Isolated reports whether a test runs in its own network, mount and PID namespaces. If not, it repeats the test in
 // new ones, and the caller returns. The test then reaches only what it creates, and leaves no process behind.
 // If the test fails with a run that was starved, it is retried as a whole.
@@ -44,10 +47,13 @@ func Isolated(t testing.TB) bool {
 		cmd := exec.CommandContext(t.Context(), "unshare", args...)
 		cmd.Env = append(os.Environ(), IsolatedEnv+"=1")
 		output, err := cmd.CombinedOutput()
-		if err != nil {
-			return child.Unknown, fmt.Sprintf("%s%v", output, err)
+		switch {
+		case err == nil:
+			return child.Valid, string(output)
+		case starvedRun.Match(output):
+			return child.Unknown, string(output)
 		}
-		return child.Valid, string(output)
+		return child.Error, fmt.Sprintf("%s%v", output, err)
 	})
 	require.Equal(t, child.Valid, code, output)
 	if benchmark {

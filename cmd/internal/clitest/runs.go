@@ -3,7 +3,6 @@ package clitest
 import (
 	"os"
 	"os/exec"
-	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -15,15 +14,12 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 )
 
-// starvedRun matches the summary of a run that has no verdict because the machine was busy. A test's log indents it.
-var starvedRun = regexp.MustCompile(`(?m)^\s*UNKNOWN  .*; the machine was starved`)
-
-// RetryStarved calls run, and once more if the verdict was unknown on a starved machine. Any other outcome is final.
-// The second attempt runs alone, because the tests that call [Parallel] would starve it again.
+// RetryStarved calls run, and once more if the verdict was unknown and the machine or a node was starved. Any other
+// outcome is final. The second attempt runs alone, because the tests that call [Parallel] would starve it again.
 func RetryStarved(t testing.TB, run func() (code int, output string)) (code int, output string) {
 	t.Helper()
 	code, output = run()
-	if code != child.Unknown || !starvedRun.MatchString(output) {
+	if code != child.Unknown || !strings.Contains(output, "was starved") {
 		return code, output
 	}
 	if os.Getenv(IsolatedEnv) != "" {

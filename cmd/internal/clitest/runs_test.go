@@ -16,6 +16,8 @@ func TestOnlyStarvedRunsAreRetried(t *testing.T) {
 		runs   int
 	}{
 		"unknown on a busy machine": {child.Unknown, "progress unknown\nUNKNOWN" + starved, 2},
+		"as 'sunder down' says it":  {child.Unknown, "unknown: progress: too few. But the machine was starved: ", 2},
+		"a starved node":            {child.Unknown, "recovery unknown  n2 was starved\nUNKNOWN  raft/register/mix", 2},
 		"unknown on a quiet one":    {child.Unknown, "UNKNOWN  raft/register/mix seed 1\n", 1},
 		"invalid":                   {child.Invalid, "INVALID" + starved, 1},
 		"valid":                     {child.Valid, "VALID" + starved, 1},
