@@ -11,6 +11,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/observe"
 )
 
+// easedRate is the load during a long probe, in calls per second. It leaves two processors mostly idle.
+const easedRate = 150
+
 // majorityServes reports whether a run holds its cluster to the promise of a target.MajorityServer. The nodes of an
 // attached cluster may not be all of its members.
 func (t *Test) majorityServes() bool {
@@ -35,6 +38,10 @@ func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed fun
 	}
 	healthy := func() bool { return noneExited() && undisturbed() }
 	patience := history.ServeWithin(t.RecoverTimeout, features.Timing(t.Target))
+
+	// A full load keeps all members waiting for a processor, so one that is stuck could not be told from a starved one.
+	endEasing := p.clients.Ease(patience/10, max(easedRate, 2*t.MinRate))
+	defer endEasing()
 
 	began := time.Now()
 	reign, _ := env.Observer.Reign(members) // its followers then catch up while the calls are made

@@ -105,3 +105,24 @@ func TestAStoreThatServesLateIsMeasuredAgain(t *testing.T) {
 		})
 	}
 }
+
+func TestEasingLimitsOnlyAVariableLoad(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		variable := &Pool{Config: Config{Clients: 4}}
+		variable.Load = fullLoad(variable)
+		fixed := &Pool{Config: Config{Clients: 4, Rate: 2000}}
+		fixed.Ease(0, 100)
+		end := variable.Ease(time.Second, 100)
+		require.Zero(t, variable.load().Rate, "no limit yet")
+
+		time.Sleep(2 * time.Second)
+		variable.Ease(0, 5)()
+		require.Equal(t, workload.Load{Rate: 100, Clients: 4}, variable.load())
+		require.Equal(t, workload.Load{Rate: 2000, Clients: 4}, fixed.load())
+
+		variable.FaultsEnded()
+		require.Equal(t, workload.Load{Rate: 100, Clients: 4}, variable.load())
+		end()
+		require.Zero(t, variable.load().Rate)
+	})
+}

@@ -48,6 +48,7 @@ type Pool struct {
 	pacer    *pacer // may be nil
 	rush     rush
 	probe    atomic.Pointer[probe] // nil between probes
+	easing   atomic.Pointer[easing]
 	inferred inferredLeader
 	began    time.Time   // the start of the load
 	healing  atomic.Bool // the faults have ended
@@ -108,10 +109,14 @@ func (p *Pool) nodeCount() int { return len(p.Cluster.Nodes()) }
 // load returns the current load. After the faults all clients call, because a few calls would say little about whether
 // the cluster has recovered.
 func (p *Pool) load() workload.Load {
-	if p.Load == nil || p.healing.Load() {
-		return workload.Load{Rate: p.Rate, Clients: p.Clients}
+	l := workload.Load{Rate: p.Rate, Clients: p.Clients}
+	if p.Load == nil {
+		return l
 	}
-	return p.Load(time.Since(p.began))
+	if !p.healing.Load() {
+		l = p.Load(time.Since(p.began))
+	}
+	return p.easing.Load().limit(l)
 }
 
 // stride is the distance between the process numbers of one client, so that no two clients share a number.
