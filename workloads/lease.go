@@ -29,7 +29,8 @@ type Leaser interface {
 }
 
 // leases is the workload lease. Each key has its own lease, which is left to expire, kept alive for a while, or
-// revoked. All clients read all keys.
+// revoked. One key in ten is a session: a single client keeps its lease alive, for as long as it can. All clients read
+// all keys.
 type leases struct {
 	keys   int
 	ttl    time.Duration
@@ -89,14 +90,44 @@ func (w *leases) Lease() time.Duration { return w.ttl }
 // cycleTTLs is a period, in TTLs. Two leases in three get keep-alives for half of each period, and none for the rest.
 const cycleTTLs = 6
 
+// sessions returns the number of keys that are sessions. The first keys belong to the clients with the same index.
+func (w *leases) sessions() int { return w.keys / 10 }
+
+// sessionCall returns the call with which a client begins or renews its session, if one is due. Only a lease with a
+// single renewer shows that a renewal was lost, and only one that lives long meets a timer that a server forgot.
+func (w *leases) sessionCall(r *rand.Rand, t workload.Turn) (call workload.Call, due bool) {
+	// A member without a quorum lets reads time out, but may still answer keep-alives.
+	delayed := t.Last != nil && t.Last.Kind != history.OK && t.Last.Call.F == read
+	key := w.key(t.Worker)
+	wanted := t.Worker < w.sessions() && (delayed || r.IntN(8) == 0)
+	if !wanted || w.states.awaited(key) {
+		return call, false
+	}
+	if held, known := heldBy(t, key); known {
+		return workload.Call{F: keepAlive, Key: key, Value: number(held)}, true
+	}
+	return grantCall(t, key), true
+}
+
+func grantCall(t workload.Turn, key string) workload.Call {
+	return workload.Call{F: grant, Key: key, Value: number(uint64(uniqueValue(t)))}
+}
+
 func (w *leases) Next(r *rand.Rand, t workload.Turn) workload.Call {
-	key := w.key(r.IntN(w.keys))
+	if call, due := w.sessionCall(r, t); due {
+		return call
+	}
+	i := r.IntN(w.keys)
+	key := w.key(i)
+	if i < w.sessions() {
+		return workload.Call{F: read, Key: key, ReadOnly: true}
+	}
+
 	held, known := heldBy(t, key)
 	chance := r.IntN(100)
 	if !known {
 		if chance < 30 {
-			value := uint64(uniqueValue(t))
-			return workload.Call{F: grant, Key: key, Value: number(value)}
+			return grantCall(t, key)
 		}
 		return workload.Call{F: read, Key: key, ReadOnly: true}
 	}

@@ -83,6 +83,31 @@ func TestLeaseLifecycles(t *testing.T) {
 	}
 }
 
+func TestOnlyItsOwnerKeepsASessionAlive(t *testing.T) {
+	w, err := NewLeases(20, 2*time.Second)
+	require.NoError(t, err)
+	r := rand.New(rand.NewPCG(1, 1))
+	writers := func(turn workload.Turn) map[string]bool {
+		all := map[string]bool{}
+		for turn.Worker = range 4 {
+			for range 500 {
+				if c := w.Next(r, turn); c.F != read && (c.Key == "lease-1" || c.Key == "lease-2") {
+					all[fmt.Sprint(turn.Worker, " ", c.F, " ", c.Key)] = true
+				}
+			}
+		}
+		return all
+	}
+	require.Equal(t, map[string]bool{"0 grant lease-1": true, "1 grant lease-2": true}, writers(workload.Turn{Seen: unseen}))
+	for phase := range time.Duration(cycleTTLs) {
+		require.Equal(t, map[string]bool{"0 keepalive lease-1": true, "1 keepalive lease-2": true},
+			writers(workload.Turn{Seen: seen("11"), Elapsed: phase * 2 * time.Second}))
+	}
+
+	timedOut := &workload.Outcome{Call: workload.Call{F: read}, Kind: history.Fail}
+	require.Equal(t, keepAlive, w.Next(r, workload.Turn{Seen: seen("9"), Last: timedOut}).F)
+}
+
 // leaser is a client whose calls all end in the same way.
 type leaser struct {
 	err   error

@@ -168,6 +168,9 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 	if e.Renewed == 0 { // a grant goes through the log, so every later leader knows of it
 		return false
 	}
+	if l.outstayed(r, e.Promise.Sent) {
+		return false
+	}
 	w := l.handoverAt(r, e.Promise.Node)
 	started := w.From
 	for _, renewal := range e.Renewals {
@@ -182,6 +185,28 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 	w.From = l.resumed(r)
 	w.To = min(w.To, r.steppedDown())
 	return w.From <= w.To && w.overlaps(e.Promise.Sent, e.Promise.Answered) && e.Gone >= started+timer
+}
+
+// outstayed reports whether a deposed leader had been isolated for so long that it should have stepped down by some
+// time. etcd and Consul do that within two election timeouts, unless a fault or a busy machine delays their timers or
+// the last answers of their followers.
+func (l *Ledger) outstayed(r reign, at time.Duration) bool {
+	t := l.notes.Test
+	if t == nil || t.Timing == nil || t.Timing.Election == 0 || t.Attached {
+		return false
+	}
+	from := at - 4*t.Timing.Election - 2*margin
+	if !l.isolated(r.node, from, at) || l.Covers(BusyMachine, r.node, from, at) {
+		return false
+	}
+
+	toLeader := func(link history.Link) bool { return link.To == r.node }
+	return !slices.ContainsFunc(l.notes.Faults, func(f history.Fault) bool {
+		took := f.Took
+		delaysTimers := slices.Contains(slices.Concat(took.Down, took.Frozen, took.Disk, took.Clock), r.node)
+		delaysAnswers := slices.ContainsFunc(slices.Concat(took.Slow, took.Lossy, took.Garbled), toLeader)
+		return f.Began <= at && from <= f.Healed && (delaysTimers || delaysAnswers)
+	})
 }
 
 // revocations returns the period in which the requests of a deposed leader can end leases.

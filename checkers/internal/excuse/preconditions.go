@@ -48,13 +48,14 @@ var (
 	DeposedRenewal = rule(Rule{
 		Name: "deposed-renewal", Effect: Attributed,
 		Checkers: []string{"lease", "kv"},
-		Event:    "a leader's process outlives the next election, and a keep-alive is sent before it learns of that",
-		Anomaly:  "a lease ends early (variant in-handover)",
-		Node:     "any",
-		Period:   "from one TTL after the election; in Consul, two",
-		Why:      "The new leader does not learn of a renewal that the old one answered.",
-		Variant:  "in-handover",
-		Clause:   "leadership had just changed, and a deposed leader can still renew leases",
+		Event: "a leader's process outlives the next election, and a keep-alive is sent before it learns of that; " +
+			"not once it has run in isolation for four election timeouts and 1 s, in which it must step down",
+		Anomaly: "a lease ends early (variant in-handover)",
+		Node:    "any",
+		Period:  "from one TTL after the election; in Consul, two",
+		Why:     "The new leader does not learn of a renewal that the old one answered.",
+		Variant: "in-handover",
+		Clause:  "leadership had just changed, and a deposed leader can still renew leases",
 	})
 	RetriedExpiry = rule(Rule{
 		Name: "retried-expiry", Effect: Attributed,

@@ -19,6 +19,14 @@ func slowTo(node string) event {
 	return faultAt(9*s, 12*s, history.Impact{Slow: []history.Link{{From: "n3", To: node}}})
 }
 
+// isolatedFor cuts n1 off, in a cluster whose leader must step down within 2 s.
+func isolatedFor(from, to time.Duration) event {
+	return func(l *Ledger) {
+		l.notes.Test.Timing = &history.Timing{Election: s / 4}
+		faultAt(from, to, history.Impact{Cut: history.Link{From: "n1", To: "n2"}.Both()})(l)
+	}
+}
+
 func transferAt(at time.Duration) event { return faultAt(at, at+s, history.Impact{Transfer: true}) }
 
 func away(node string, until time.Duration) event {
@@ -45,6 +53,7 @@ func losesNames(node string, count int, paths ...string) event {
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
 	again := won("n1", 3, 18*s)
+	isolated, renewed := isolatedFor(9*s, 14*s), expiry(60*s, 70*s, 13*s)
 	return map[*Rule][]boundary{
 		DeposedRevoke: {
 			explains(run(deposed, unplug).Explain(expiry(3*s, 12*s, 8*s, 11*s)), run(deposed, unplug).Explain(expiry(3*s, 12*s-1, 8*s, 11*s))),
@@ -71,6 +80,11 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
 		},
 		DeposedRenewal: {
+			explains(run(deposed, isolatedFor(11*s+1, 14*s)).Explain(renewed), run(deposed, isolatedFor(11*s, 14*s)).Explain(renewed)),
+			explains(run(deposed, isolatedFor(9*s, 13*s)).Explain(renewed), run(deposed, isolatedFor(9*s, 13*s+1)).Explain(renewed)),
+			explains(run(deposed, isolated, busy).Explain(renewed), run(deposed, isolated).Explain(renewed)),
+			explains(run(deposed, isolated, held(9*s, 11*s)).Explain(renewed), run(deposed, isolated, held(9*s, 11*s-1)).Explain(renewed)),
+			explains(run(deposed, isolated, slowTo("n1")).Explain(renewed), run(deposed, isolated, slowTo("n2")).Explain(renewed)),
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 14*s)), run(deposed).Explain(expiry(60*s, 70*s, 14*s+1))),
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 13*s)), run(deposed).Explain(ofGrant(expiry(60*s, 70*s, 13*s)))),
 			explains(
