@@ -24,6 +24,10 @@ const LateAnswers = "late-answers"
 // not answered. Directors can avoid it.
 const RepeatedTransfers = "repeated-transfers"
 
+// SlowStart is the trigger of a bug that shows when a goroutine is held while its process starts. Directors can avoid
+// it.
+const SlowStart = "slow-start"
+
 // LostName begins the trigger of a bug that shows when a power failure undoes the creation, renaming or deletion of a
 // file. A pattern for the file's name follows, as in "lost-name:*.db". Power failures can avoid it, and still lose all
 // other names.

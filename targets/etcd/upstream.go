@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -15,7 +16,19 @@ import (
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	lacksAuth := func(b target.UpstreamBug) bool { return b.Ref == "etcd#14571" && t.access.Secret == "" }
-	return slices.DeleteFunc(slices.Clone(upstreamBugs), lacksAuth), append([]string{t.Version}, t.Others...)
+	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), lacksAuth)
+	for i, b := range bugs {
+		if b.ID == "etcd/early-compaction" && t.compactsSoonAfterStart() {
+			bugs[i].Trigger = target.SlowStart
+		}
+	}
+	return bugs, append([]string{t.Version}, t.Others...)
+}
+
+// compactsSoonAfterStart reports whether a member's first automatic compaction can be due while its start is held.
+func (t *Target) compactsSoonAfterStart() bool {
+	retention, err := time.ParseDuration(t.setting("auto-compaction-retention")) // a bare number means hours
+	return err == nil && 0 < retention && retention < time.Minute
 }
 
 // lastSeen is the newest release that has shown the bugs without a fix.

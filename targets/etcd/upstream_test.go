@@ -54,3 +54,13 @@ func TestCausesOfAStaleRead(t *testing.T) {
 	server.SetAccess(target.Access{Secret: "password"})
 	require.Equal(t, []string{"etcd#20418", "etcd#14571"}, causes(server, 3))
 }
+
+func TestOnlyAShortRetentionAvoidsSlowStarts(t *testing.T) {
+	for retention, want := range map[string]bool{"2s": true, "10s": true, "0": false, "1": false, "5m": false} {
+		server, err := New(lastSeen, false, []string{"--auto-compaction-retention=" + retention})
+		require.NoError(t, err)
+		bugs, _ := server.UpstreamBugs()
+		avoids := slices.ContainsFunc(bugs, func(b target.UpstreamBug) bool { return b.Trigger == target.SlowStart })
+		require.Equal(t, want, avoids, retention)
+	}
+}

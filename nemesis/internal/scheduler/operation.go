@@ -8,6 +8,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -148,6 +149,7 @@ var operations = withImpairedPeers([]operation{
 	{
 		name: "start", family: "kill", onlyFirst: true, delay: func(fault.View) time.Duration { return time.Second },
 		prepare: fixed(begin(crash, subject), awaitWrite, heal(crash, subject), awaitEffect), cause: fixed(),
+		needs: func(v fault.View) bool { return !slices.Contains(v.Avoid, target.SlowStart) },
 	},
 	{
 		name: ErrorName, family: "disk-error", onlySecond: true, resumes: true,

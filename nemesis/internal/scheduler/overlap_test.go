@@ -189,6 +189,14 @@ func TestAGoroutineOfTheLibraryNeverResumesIfThatIsAvoided(t *testing.T) {
 	}
 }
 
+func TestNoStartIsHeldIfThatIsAvoided(t *testing.T) {
+	v := ableView(3)
+	isStart := func(op operation) bool { return op.name == "start" }
+	require.True(t, slices.ContainsFunc(newOverlaps(builtIn().withExplicit(), v).firsts, isStart))
+	v.Avoid = []string{target.SlowStart}
+	require.False(t, slices.ContainsFunc(newOverlaps(builtIn().withExplicit(), v).firsts, isStart))
+}
+
 func TestOverlapsOfASingleMember(t *testing.T) {
 	v := ableView(1)
 	s, met := overlapsOf(t, builtIn(), v), map[string]bool{}
