@@ -55,7 +55,8 @@ type Ledger struct {
 	Preferred []string `json:"preferred,omitempty"`
 	// Changed has the lines at which goroutines are stalled first, by file. Only the input of a run has it, too.
 	Changed map[string][]int `json:"changed,omitempty"`
-	// Omitted names the families of faults that the nemesis "search" leaves out. Only the input of a run has it, too.
+	// Omitted names the families of faults that the nemesis "search" leaves out. Only the input of a run that an
+	// earlier release made has it.
 	Omitted []string `json:"omitted,omitempty"`
 	// Settings has up to 20,000 pairs of randomized settings that some run had together.
 	Settings map[string]bool `json:"settings"`

@@ -121,20 +121,6 @@ func (f Flags) Common(name string, other Flags) Flags {
 	return f.withParts(name, slices.DeleteFunc(f.parts(name), absent))
 }
 
-// Optional returns the workloads, and the settings that a [Shrinker] may remove unless the finding needs them. Each has
-// the form "--flag=part".
-func (f Flags) Optional() (all []string) {
-	for workload := range strings.FieldsSeq(strings.ReplaceAll(f["workload"], ",", " ")) {
-		all = append(all, "--workload="+workload)
-	}
-	for flag := range f.without(essential...) {
-		for _, part := range f.parts(flag) {
-			all = append(all, "--"+flag+"="+part)
-		}
-	}
-	return all
-}
-
 // locate replaces each relative path that leads nowhere by the nearest one in or above dir that does.
 func (f Flags) locate(dir string) Flags {
 	top, _ := filepath.Abs(dir) // without a working directory, no path is found

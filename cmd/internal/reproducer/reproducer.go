@@ -16,7 +16,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/goccy/go-yaml"
 
@@ -203,40 +202,6 @@ func (r Reproducer) Settings() Flags {
 	for name, value := range r.fields() {
 		if *value != "" {
 			all[name] = *value
-		}
-	}
-	return all
-}
-
-// Overlaps returns the pairs of operations that its steps make meet: the one that is held, and one caused meanwhile.
-func (r Reproducer) Overlaps() (all [][2]string) {
-	type hold struct {
-		During string
-		Then   []string
-	}
-	type actions struct{ Deeds []struct{ With hold } }
-	for _, step := range cmp.Or(r.Schedule, &Schedule{}).Faults {
-		var s struct{ Fault actions }
-		_ = json.Unmarshal(step.object, &s) // a sentence cannot describe an overlap
-		for _, action := range s.Fault.Deeds {
-			for _, then := range action.With.Then {
-				all = append(all, [2]string{action.With.During, then})
-			}
-		}
-	}
-	return all
-}
-
-// Families returns those of some families of faults that its steps inject.
-func (r Reproducer) Families(among func(name string) bool) (all []string) {
-	for _, step := range cmp.Or(r.Schedule, &Schedule{}).Faults {
-		var s struct{ Fault struct{ Family string } }
-		_ = json.Unmarshal(step.object, &s) // a step has either an object or a sentence
-		words := strings.FieldsFunc(step.sentence, func(c rune) bool { return strings.ContainsRune(" :@", c) })
-		for _, name := range append(words, s.Fault.Family) {
-			if among(name) && !slices.Contains(all, name) {
-				all = append(all, name)
-			}
 		}
 	}
 	return all

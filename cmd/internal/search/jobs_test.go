@@ -158,6 +158,28 @@ func TestOtherJobsGoOnWhileOneShrinks(t *testing.T) {
 	})
 }
 
+func TestAShortSearchShrinksOnlyIfItEndsEarly(t *testing.T) {
+	for name, c := range map[string]struct {
+		budget  time.Duration
+		enough  func(Run) bool
+		shrinks bool
+	}{
+		"a long search":       {leastBudget, nil, true},
+		"a short one":         {leastBudget - time.Minute, nil, false},
+		"one that ends early": {leastBudget - time.Minute, func(Run) bool { return true }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, sys := withJobs(t, "log/a")
+				s.Budget = c.budget
+				s.Enough = c.enough
+				finish(t, s)
+				require.Equal(t, c.shrinks, strings.Contains(fmt.Sprint(sys.Calls), "--profile=fixed"))
+			})
+		})
+	}
+}
+
 func TestJobsWaitForTheAnswerOfTheBase(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, sys := withJobs(t, "log/a", "log/a")

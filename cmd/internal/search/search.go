@@ -135,8 +135,6 @@ type state struct {
 	unpaired []seeded
 	// mostEpisodes has the most episodes of each tolerated finding in one run.
 	mostEpisodes map[string]int
-	// triggers has those of the findings with a reproducer, by signature.
-	triggers map[string]trigger
 }
 
 // ErrDirectory wraps the reasons why a search cannot use its directory or its ledger.
@@ -170,7 +168,6 @@ func (s *state) search(ctx context.Context) (err error) {
 
 	s.began = time.Now()
 	s.mostEpisodes = map[string]int{}
-	s.triggers = map[string]trigger{}
 	if s.Repeater != nil {
 		if err := s.Repeater.Run(ctx, s.dir); err != nil {
 			return err
@@ -283,7 +280,6 @@ func (s *state) copyLedger(a record.Attempt) (flag string, err error) {
 	tried := ledger.New(s.ledger.Target)
 	tried.Inside.Merge(s.ledger.Inside)
 	tried.Blocks = s.ledger.Blocks
-	s.steerFromTriggers(tried)
 	if s.Base != nil {
 		tried.Preferred = s.Base.Changed
 		tried.Changed = s.Base.Change.Lines

@@ -678,3 +678,11 @@ func TestCrashesWithOneFormerSignatureAreDistinct(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, l.Findings, 2)
 }
+
+func TestNoShrink(t *testing.T) {
+	s := scripted(t.TempDir(), "log/a", "valid")
+	s.NoShrink = true
+	finish(t, s)
+	require.Len(t, calls(s), 2)
+	require.NotContains(t, calls(s)[0], "--fail-fast")
+}

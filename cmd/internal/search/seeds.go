@@ -71,14 +71,13 @@ func (s *state) nextSeed(race bool) (uint64, error) {
 		}
 		all = append(all, candidate{seed, settings})
 	}
-	s.noteTriggers(all)
 
 	due := all
 	if !race {
 		due = s.sizes.next(all)
 	}
 	best := slices.MaxFunc(due[:min(candidates, len(due))], func(a, b candidate) int {
-		return cmp.Compare(s.merit(a), s.merit(b))
+		return cmp.Compare(s.ledger.Novelty(a.settings), s.ledger.Novelty(b.settings))
 	})
 	if best.size() != "1" { // a single member cannot play most scenarios, so the next run has the same turn
 		s.turnsTaken++

@@ -20,6 +20,8 @@ const (
 	// to mostRuns runs, whose tries are shorter.
 	shrinkShare         = 3
 	leastRuns, mostRuns = 3, 10
+	// A search with less than leastBudget has too few runs to give up a third of them.
+	leastBudget = 20 * time.Minute
 )
 
 // A pending finding waits to be shrunk. dir is the run that first showed it.
@@ -47,6 +49,11 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 // shrinkPending shrinks the findings that are due. Until the last runs, that keeps to its share of the time so far.
 // Otherwise one early finding would delay the first runs, which find the most.
 func (s *state) shrinkPending(ctx context.Context, last bool) error {
+	needed := s.Base != nil // the base may show a finding only with its reproducer
+	if s.Budget < leastBudget && !s.stopped && !needed {
+		return nil
+	}
+
 	for len(s.pending) > 0 && s.failure == nil && ctx.Err() == nil {
 		left := s.Budget - s.elapsed()
 		share := s.Budget / shrinkShare * time.Duration(s.jobs())
