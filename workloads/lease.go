@@ -29,7 +29,7 @@ type Leaser interface {
 }
 
 // leases is the workload lease. Each key has its own lease, which is left to expire, kept alive for a while, or
-// revoked. One key in ten is a session: a single client keeps its lease alive, for as long as it can. All clients read
+// revoked. A few keys are sessions: a single client keeps the lease alive, for as long as it can. All clients read
 // all keys.
 type leases struct {
 	keys   int
@@ -91,16 +91,18 @@ func (w *leases) Lease() time.Duration { return w.ttl }
 const cycleTTLs = 6
 
 // sessions returns the number of keys that are sessions. The first keys belong to the clients with the same index.
-func (w *leases) sessions() int { return w.keys / 10 }
+func (w *leases) sessions() int { return min(4, w.keys/10) }
 
 // sessionCall returns the call with which a client begins or renews its session, if one is due. Only a lease with a
 // single renewer shows that a renewal was lost, and only one that lives long meets a timer that a server forgot.
 func (w *leases) sessionCall(r *rand.Rand, t workload.Turn) (call workload.Call, due bool) {
 	// A member without a quorum lets reads time out, but may still answer keep-alives.
-	delayed := t.Last != nil && t.Last.Kind != history.OK && t.Last.Call.F == read
+	chance := 0.1
+	if t.Last != nil && t.Last.Kind != history.OK && t.Last.Call.F == read {
+		chance = 0.6 // a probe must still be able to draw a read
+	}
 	key := w.key(t.Worker)
-	wanted := t.Worker < w.sessions() && (delayed || r.IntN(8) == 0)
-	if !wanted || w.states.awaited(key) {
+	if t.Worker >= w.sessions() || r.Float64() >= chance || w.states.awaited(key) {
 		return call, false
 	}
 	if held, known := heldBy(t, key); known {

@@ -105,7 +105,12 @@ func TestOnlyItsOwnerKeepsASessionAlive(t *testing.T) {
 	}
 
 	timedOut := &workload.Outcome{Call: workload.Call{F: read}, Kind: history.Fail}
-	require.Equal(t, keepAlive, w.Next(r, workload.Turn{Seen: seen("9"), Last: timedOut}).F)
+	kinds := map[string]int{}
+	for range 1000 {
+		kinds[w.Next(r, workload.Turn{Seen: seen("9"), Last: timedOut}).F]++
+	}
+	require.Greater(t, kinds[keepAlive], 500)
+	require.Greater(t, kinds[read], 300, "a probe draws calls until it has a read")
 }
 
 // leaser is a client whose calls all end in the same way.

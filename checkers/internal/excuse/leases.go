@@ -1,7 +1,9 @@
 package excuse
 
 import (
+	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -344,10 +346,14 @@ func (l *Ledger) lapses(e Expiry) (all []Window) {
 			starts = append(starts, Renewal{Sent: r.won - margin, Answered: r.won + margin})
 		}
 	}
+
+	// A session can have thousands of renewals, and usually the very next one resets its timer.
+	renewals := slices.SortedFunc(slices.Values(e.Renewals), func(a, b Renewal) int { return cmp.Compare(a.Sent, b.Sent) })
 	for _, last := range starts {
 		fired := Window{From: last.Sent + sessionTimer*e.TTL, To: after(last.Answered, sessionTimer*e.TTL)}
-		reset := func(r Renewal) bool { return r.Sent > last.Answered && r.Answered < fired.From }
-		if !slices.ContainsFunc(e.Renewals, reset) {
+		later := sort.Search(len(renewals), func(i int) bool { return renewals[i].Sent > last.Answered })
+		resets := func(r Renewal) bool { return r.Answered < fired.From }
+		if !slices.ContainsFunc(renewals[later:], resets) {
 			all = append(all, fired)
 		}
 	}
