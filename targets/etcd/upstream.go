@@ -18,11 +18,17 @@ func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	lacksAuth := func(b target.UpstreamBug) bool { return b.Ref == "etcd#14571" && t.access.Secret == "" }
 	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), lacksAuth)
 	for i, b := range bugs {
-		if b.ID == "etcd/early-compaction" && t.compactsSoonAfterStart() {
+		if b.ID == "etcd/early-compaction" && t.onlyHoldsDelayStart() && t.compactsSoonAfterStart() {
 			bugs[i].Trigger = target.SlowStart
 		}
 	}
 	return bugs, append([]string{t.Version}, t.Others...)
+}
+
+// onlyHoldsDelayStart reports whether a member starts without waiting for the hashes of its peers.
+func (t *Target) onlyHoldsDelayStart() bool {
+	hasGate := strings.Contains(t.setting("feature-gates"), "InitialCorruptCheck")
+	return !hasGate && t.setting("experimental-initial-corrupt-check") == ""
 }
 
 // compactsSoonAfterStart reports whether a member's first automatic compaction can be due while its start is held.

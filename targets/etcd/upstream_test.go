@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -56,8 +57,10 @@ func TestCausesOfAStaleRead(t *testing.T) {
 }
 
 func TestOnlyAShortRetentionAvoidsSlowStarts(t *testing.T) {
-	for retention, want := range map[string]bool{"2s": true, "10s": true, "0": false, "1": false, "5m": false} {
-		server, err := New(lastSeen, false, []string{"--auto-compaction-retention=" + retention})
+	for retention, want := range map[string]bool{
+		"2s": true, "10s": true, "0": false, "1": false, "5m": false, "2s --feature-gates=InitialCorruptCheck=true": false,
+	} {
+		server, err := New(lastSeen, false, strings.Fields("--auto-compaction-retention="+retention))
 		require.NoError(t, err)
 		bugs, _ := server.UpstreamBugs()
 		avoids := slices.ContainsFunc(bugs, func(b target.UpstreamBug) bool { return b.Trigger == target.SlowStart })
