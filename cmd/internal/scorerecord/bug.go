@@ -2,6 +2,7 @@ package scorerecord
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -19,15 +20,23 @@ func explain(run *score.Run, c score.Planned, results []checking.Result, h *hist
 			return
 		}
 	}
+
 	test, _ := h.Test()
+	mayBeOwn := func(f checking.Finding) bool { return !IsOtherCrash(c.Bug, f.Signature) }
+	otherCrash := false
 	for _, r := range results {
 		switch {
 		case r.Verdict != checking.Invalid || r.Unrelated(test):
+		case !slices.ContainsFunc(r.Violations(h), mayBeOwn):
+			otherCrash = true
 		case r.Internal:
 			run.RuleBroken = true
 		default:
 			run.ClientHarmed = true
 		}
+	}
+	if otherCrash && !run.RuleBroken && !run.ClientHarmed {
+		run.Status = score.Alarm
 	}
 }
 
@@ -53,7 +62,7 @@ func (s Scores) listOtherBugs(
 		for _, f := range r.Violations(h) {
 			tooEarly := f.Repeats == 0 && cmp.Or(f.At, h.End()) < triggered-logDelay // a repeat may be later
 			untriggered := p.Reports && (triggered == history.Never || tooEarly)
-			if !untriggered && !r.Unrelated(test) {
+			if !untriggered && !r.Unrelated(test) && !IsOtherCrash(p.Bug, f.Signature) {
 				explained = append(explained, r)
 				continue
 			}

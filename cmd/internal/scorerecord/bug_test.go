@@ -120,3 +120,39 @@ func TestOtherBugsOfARunWithATrigger(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyItsOwnCrashFindsABugOfARealServer(t *testing.T) {
+	const (
+		bug   = "etcd-slow-txn-panics"
+		own   = "log/panic/nil-dereference/txn-warnofexpensivereadonlytxnrequest/etcdserver-etcdserver-txn"
+		other = "log/panic/nil-dereference/etcdserver-etcdserver-compact/v3compactor-periodic-run"
+	)
+	h := &history.History{}
+	for i, e := range []history.Event{
+		{Process: history.Controller, F: history.FTest, Value: []byte(`{"version":1,"checkers":["log"]}`)},
+		{Process: history.Observer, F: history.FTold, Node: "n1", Value: []byte(`{"what":"bug-triggered","bug":"` + bug + `"}`)},
+	} {
+		e.Kind = history.Note
+		e.Index = i
+		require.NoError(t, h.Append(e))
+	}
+
+	planned := score.Planned{Bug: bug, Reports: true}
+	for signatures, want := range map[string]struct{ ofRun, ofSearch score.Status }{
+		own:               {score.Found, score.Found},
+		other:             {score.Alarm, score.Missed},
+		other + " " + own: {score.Found, score.Found},
+	} {
+		result := checking.Result{Checker: "log", Verdict: checking.Invalid, Internal: true}
+		for signature := range strings.FieldsSeq(signatures) {
+			result.Findings = append(result.Findings, checking.Finding{Signature: signature})
+		}
+		run := score.Run{Status: score.Found}
+		explain(&run, planned, []checking.Result{result}, h)
+		require.Equal(t, want.ofRun, run.Status, signatures)
+
+		run = score.Run{Status: score.Found}
+		Scores{Score: &score.Score{}}.listOtherBugs(&run, planned, []checking.Result{result}, h)
+		require.Equal(t, want.ofSearch, run.Status, signatures)
+	}
+}
