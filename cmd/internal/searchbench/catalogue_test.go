@@ -43,11 +43,16 @@ const (
 // alsoHard was planted to tune the search. The author of [ownBugs] wrote the same edit, without knowing it.
 const alsoHard = "consul-wait-outlives-store"
 
+// harmless is in no set. Its only effect is that the sender of a rejected snapshot gets no answer, on a connection that
+// is closed anyway. If the answer was an error, the sender retries as it would have. If it was a later term, the sender
+// is a deposed leader, which commits nothing, confirms no read, and steps down when its successor reaches it.
+const harmless = "consul-snapshot-left-unread"
+
 // bugsOf returns the names of a set of a server's bugs.
 func bugsOf(server, set string) (names []string) {
 	for _, b := range catalogue().Targets[server].Bugs {
 		isHard := targetset.Bug{Bug: b}.InBenchmark() || b.Name == alsoHard
-		if isHard == (set == hard) {
+		if isHard == (set == hard) && b.Name != harmless {
 			names = append(names, b.Name)
 		}
 	}

@@ -15,8 +15,13 @@
 // Without -search.time, it only prints the figures. Parts store what a run showed and not its finds, so a corrected
 // symptom also corrects the earlier parts.
 //
-// The design "baseline" is the search of commit d2ea1358.
+// The design "baseline" is the search of commit d2ea1358, and "experiment" that of commit ab8f53bd with
+// testdata/experiment.patch and SUNDER_EXPERIMENT=1. Each of its runs lacks a random half of the search's doubtful
+// mechanisms, and its part says which, and what scenarios it played.
 //
-// To compare the search's mechanisms, apply testdata/experiment.patch in a scratch copy, and set SUNDER_EXPERIMENT=1.
-// Each run then lacks a random half of them, and its part says which, and what scenarios it played.
+// Each bug that the baseline has not found has a reproducer in testdata/chosen. If that shows the bug, the search is
+// only slow. The test binary is also the sunder command, with the bugs that only the benchmark has:
+//
+//	CGO_ENABLED=0 go test -c -o bin/searchbench ./cmd/internal/searchbench
+//	bin/searchbench repeat cmd/internal/searchbench/testdata/chosen/etcd-renewal-not-found.yaml
 package searchbench

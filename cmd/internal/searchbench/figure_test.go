@@ -71,24 +71,57 @@ func (all tallies) expected(length time.Duration) (bugs float64) {
 	return bugs
 }
 
-// margin returns half the width of the 95 % interval of [tallies.expected], from a bootstrap over the runs.
-func margin(runs []tallies, length time.Duration) float64 {
-	const resamples = 100
-	random := rand.New(rand.NewPCG(1, 1))
-	var sum, squares float64
-	for range resamples {
-		sample := tallies{}
-		for range runs {
-			for bug, t := range runs[random.IntN(len(runs))] {
-				sample[bug] = sample[bug].plus(t)
-			}
-		}
-		x := sample.expected(length)
-		sum += x
-		squares += x * x
+// margin returns half the width of the 95 % interval of [tallies.expected]. It gives each bug a rate that its tally
+// makes plausible, repeats the measurement in a simulation, and compares the figure with the true one for those rates.
+// That treats the bugs as independent, although one run can find several.
+func (all tallies) margin(length time.Duration) float64 {
+	const trials = 500
+	var longest time.Duration
+	for _, t := range all {
+		longest = max(longest, t.exposure)
 	}
-	variance := (squares - sum*sum/resamples) / (resamples - 1)
-	return 1.96 * math.Sqrt(max(0, variance))
+
+	random := rand.New(rand.NewPCG(1, 1))
+	bugs := slices.Sorted(maps.Keys(all))
+	var squares float64
+	for range trials {
+		var miss float64
+		for _, bug := range bugs {
+			t := all[bug]
+			limit := t.exposure
+			if t.found >= enoughFinds { // without its finds, it would have stayed on
+				limit = longest
+			}
+			rate := t.plausibleRate(random)
+			truth := 1 - math.Exp(-rate*length.Seconds())
+			miss += simulate(random, rate, limit).chance(length) - truth
+		}
+		squares += miss * miss
+	}
+	return 1.96 * math.Sqrt(squares/trials)
+}
+
+// plausibleRate returns a random number of finds per second from the gamma distribution that Jeffreys' prior gives.
+func (t tally) plausibleRate(r *rand.Rand) float64 {
+	finds := math.Pow(r.NormFloat64(), 2) / 2
+	for range t.found {
+		finds += r.ExpFloat64()
+	}
+	return finds / t.exposure.Seconds()
+}
+
+// simulate returns the tally of a bug with a rate of finds, which is on until it has enough of them or until a limit.
+func simulate(r *rand.Rand, rate float64, limit time.Duration) (t tally) {
+	for t.found < enoughFinds {
+		wait := r.ExpFloat64() / rate
+		if wait > (limit - t.exposure).Seconds() {
+			t.exposure = limit
+			break
+		}
+		t.exposure += time.Duration(wait * float64(time.Second))
+		t.found++
+	}
+	return t
 }
 
 // lengths are those of the searches that get a figure.
@@ -117,13 +150,9 @@ func report(w io.Writer, bugs []string, runs []run) {
 		fmt.Fprintf(w, "no planted bug explains %s, in %d of %d runs\n", signature, unexplained[signature], len(runs))
 	}
 
-	var ofRuns []tallies
-	for _, r := range runs {
-		ofRuns = append(ofRuns, talliesOf(r))
-	}
 	for _, length := range lengths {
 		fmt.Fprintf(w, "a search of %.0f minutes finds %.1f ± %.1f of %d bugs",
-			length.Minutes(), all.expected(length), margin(ofRuns, length), len(bugs))
+			length.Minutes(), all.expected(length), all.margin(length), len(bugs))
 		short := slices.DeleteFunc(slices.Clone(bugs), func(bug string) bool {
 			return all[bug].found > 0 || all[bug].exposure >= length
 		})

@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/cmd/cli"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -22,12 +26,42 @@ import (
 
 func TestEveryBugHasSymptoms(t *testing.T) {
 	hardBugs := slices.Concat(bugsOf("etcd", hard), bugsOf("consul", hard))
-	require.Len(t, hardBugs, 56)
-	all := slices.Concat(hardBugs, bugsOf("etcd", ordinary), bugsOf("consul", ordinary))
+	require.Len(t, hardBugs, 55)
+	all := slices.Concat(hardBugs, bugsOf("etcd", ordinary), bugsOf("consul", ordinary), []string{harmless})
 	require.ElementsMatch(t, all, slices.Collect(maps.Keys(symptoms)))
 	for _, bug := range all {
 		require.True(t, canHide(bug, bug), "the usual symptom of %s is no example of a signature", bug)
 		require.False(t, canCause(bug, "log/panic/nil-dereference/kv-store-get/server-serve/main-run"), bug)
+	}
+}
+
+// The score has its own list of crashes, because it needs no other symptoms.
+func TestTheScoreCreditsTheStoredFinds(t *testing.T) {
+	for _, server := range []string{"etcd", "consul"} {
+		runs, err := series{filepath.Join("testdata", "*"), server, "*"}.read()
+		require.NoError(t, err)
+		require.NotEmpty(t, runs)
+		for _, bug := range cli.Default().Targets[server].Bugs {
+			for _, r := range runs {
+				credited := slices.ContainsFunc(r.Violations, func(v violation) bool {
+					return slices.Contains(r.suspects(v), bug.Name) && !scorerecord.IsOtherCrash(bug.Name, v.Signature)
+				})
+				require.True(t, credited || !r.found(bug.Name), "%s with seed %d", bug.Name, r.Seed)
+			}
+		}
+	}
+}
+
+func TestChosenFaultsNameABugAndItsSymptom(t *testing.T) {
+	paths, err := filepath.Glob(filepath.Join("testdata", "chosen", "*.yaml"))
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	for _, path := range paths {
+		r, err := reproducer.Read(path)
+		require.NoError(t, err)
+		bug := r.Flags["bug"]
+		require.Equal(t, bug+".yaml", filepath.Base(path))
+		require.True(t, canCause(bug, r.Finding), path)
 	}
 }
 
@@ -125,12 +159,11 @@ func TestTheIntervalCoversTheTruth(t *testing.T) {
 			truth += 1 - math.Pow(1-p, length.Seconds()/took.Seconds())
 		}
 		r := rand.New(rand.NewPCG(1, uint64(length)))
-		covered, sum := 0, 0.0
+		var covered int
+		var sum, margins, squares float64
 		for range measurements {
-			var runs []tallies
 			total := tallies{}
 			for range runsInEach {
-				one := tallies{}
 				for _, bug := range bugs {
 					if total[bug].found >= enoughFinds {
 						continue
@@ -139,19 +172,21 @@ func TestTheIntervalCoversTheTruth(t *testing.T) {
 					if r.Float64() < chances[bug] {
 						counts.found = 1
 					}
-					one[bug] = counts
 					total[bug] = total[bug].plus(counts)
 				}
-				runs = append(runs, one)
 			}
 			found := total.expected(length)
 			sum += found
-			if math.Abs(found-truth) <= margin(runs, length) {
+			margin := total.margin(length)
+			margins += margin
+			squares += (found - truth) * (found - truth)
+			if math.Abs(found-truth) <= margin {
 				covered++
 			}
 		}
 		require.InEpsilon(t, truth, sum/measurements, 0.04, length)
 		require.GreaterOrEqual(t, covered, measurements*85/100, length)
+		require.Less(t, margins/measurements, 3*math.Sqrt(squares/measurements), "the interval is too wide for %s", length)
 	}
 }
 

@@ -14,12 +14,16 @@ const (
 	hang        = " recovery/no-recovery/member-hangs recovery/no-recovery "
 	noLeader    = " recovery/no-recovery/majority-has-no-leader recovery/no-recovery(/majority-cannot-write|$) "
 	lateExpiry  = " lease/broken-lease/never-expired recovery/no-recovery(/lease-|/lock-|/stuck-keepalive|$) "
+	// A leader of Consul without its duties still takes writes, but answers no consistent read.
+	noDuties = " recovery/no-recovery/member-hangs recovery/no-recovery/(stuck-|lease-|lock-|member-not-replaced) "
+	// A follower of Consul that gets no entries still forwards calls.
+	notReplicated = " recovery/no-recovery/member-behind wire/neglected-follower recovery/no-recovery(/stuck-|/m.*-(cannot-write|not-replaced)|$) "
 	// A part of etcd that a snapshot does not restore goes on with the database that was closed.
 	closedDatabase = " log/panic/nil-dereference/common-inbucket-rootpage "
 	// A member cannot start if its database is older than its last snapshot.
 	databaseBehind = " recovery/no-restart/.*backend log/.*(recover-backend|recoversnapshot) "
 	// etcd stops all writes when its members notice that they differ.
-	noticedCorruption = " log/.*(corrupt|mismatch|range-failed|hashes-must-match) recovery/no-recovery(/stuck-writes|$) "
+	noticedCorruption = " log/.*(corruption|mismatch|range-failed|hashes-must-match) recovery/no-recovery(/stuck-writes|$) "
 	// A member with the wrong keys can give any wrong answer.
 	wrongKeys = " state/diverged-state kv/ linear/ tree/ cycles/ watch/ wakeup/ lease/ fencing/ " + noticedCorruption
 	// The Raft libraries panic at some violations of their invariants.
@@ -31,18 +35,18 @@ const (
 // symptoms has the violations that each bug can cause, beginning with the usual one. They are regular expressions for
 // the start of a signature. A crash counts only at the places that are named here.
 var symptoms = map[string]string{
-	"consul-barrier-ends-duties":        hang + lateExpiry + earlyExpiry,
+	"consul-barrier-ends-duties":        noDuties + "lease/broken-lease/never-expired",
 	"consul-check-session-any":          "tree/wrong-answer",
 	"consul-commit-old-term":            "wire/old-term-commit" + wrongKeys,
 	"consul-expiry-not-retried":         lateExpiry,
 	"consul-failed-dial-never-repeated": hang,
 	"consul-follower-counted-twice":     staleRead,
 	"consul-idle-write-answered-early":  staleRead,
-	"consul-last-index-only-grows":      hang + "wire/neglected-follower log/panic/.*(processlogs|log-not-found)",
-	"consul-leader-loops-overlap":       hang + lateExpiry + earlyExpiry + "log/panic/.*(leaderloop|leadership)",
-	"consul-log-kept-after-snapshot":    hang + "wire/neglected-follower",
+	"consul-last-index-only-grows":      notReplicated + "log/panic/.*(processlogs|log-not-found)",
+	"consul-leader-loops-overlap":       noDuties + "lease/broken-lease/never-expired log/panic/.*(leaderloop|leadership)",
+	"consul-log-kept-after-snapshot":    notReplicated,
 	"consul-log-not-synced":             "wire/unsynced-ack wire/forgotten-entry" + wrongKeys,
-	"consul-missing-log-wrapped":        hang + "wire/neglected-follower",
+	"consul-missing-log-wrapped":        notReplicated,
 	"consul-pre-vote-counted":           "wire/missing-quorum leader/ stored/unsaved-vote",
 	"consul-read-catching-up":           staleRead,
 	"consul-read-unconfirmed":           staleRead,
@@ -54,7 +58,7 @@ var symptoms = map[string]string{
 	"consul-snapshot-overtakes":         wrongKeys,
 	"consul-snapshot-read-late":         wrongKeys,
 	"consul-tombstone-missing":          "tree/ wakeup/",
-	"consul-transfer-never-ends":        hang,
+	"consul-transfer-never-ends":        "recovery/no-recovery/majority-cannot-write recovery/no-recovery(/stuck-(writes|calls)|/leader-cannot-write|$)",
 	"consul-truncate-matching":          "wire/forgotten-entry" + wrongLog,
 	"consul-txn-half":                   "tree/wrong-answer cycles/",
 	"consul-txn-index-unchanged":        "tree/wrong-answer",
