@@ -29,11 +29,12 @@ func (t *Target) RemoveMember(ctx context.Context, asked node.Node, m node.Membe
 		return err
 	}
 	if known != nil {
+		// A request that fails may still take effect, while a deposed leader goes on listing the server as a voter.
+		t.forget(known.ID, m)
 		err := t.operate(ctx, http.MethodDelete, asked, "/v1/operator/raft/peer?id="+url.QueryEscape(known.ID))
 		if err != nil {
 			return fmt.Errorf("remove %s: %w", m.Name, err)
 		}
-		t.forget(known.ID, m)
 		return nil
 	}
 	// The leader also reports an uncommitted configuration, which may be lost with it (hashicorp/raft,
@@ -83,7 +84,7 @@ func (t *Target) PromotionDelay() time.Duration {
 	return t.speed.Real(max(delay, 0))
 }
 
-// forget records that a server was removed, and forgotten reports whether one was.
+// forget records that the removal of a server was requested, and forgotten reports whether it was.
 func (t *Target) forget(id string, m node.Member) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -65,3 +65,23 @@ func TestMembers(t *testing.T) {
 	n1 := node.Member{Name: "n1", Addr: map[string]string{portRPC: "10.0.0.1:7001"}}
 	require.ErrorContains(t, target.RemoveMember(ctx, asked, n1), `remove n1: 500 Internal Server Error: "no\n"`)
 }
+
+// A deposed leader still lists the server whose removal ended with an error. That must not pass for its replacement.
+func TestAServerWhoseRemovalIsIndeterminateIsNotItsReplacement(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodDelete {
+			http.Error(w, "leadership lost while committing log", http.StatusInternalServerError)
+			return
+		}
+		_ = json.NewEncoder(w).Encode(map[string][]peer{"Servers": {{"old", "10.0.0.2:7001", true}}})
+	}))
+	defer server.Close()
+	target, err := New(DefaultVersion, "", nil)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, target.Close()) }()
+	asked := aNode{addr: strings.TrimPrefix(server.URL, "http://")}
+	n2 := node.Member{Name: "n2", Addr: map[string]string{portRPC: "10.0.0.2:7001"}}
+
+	require.Error(t, target.RemoveMember(t.Context(), asked, n2))
+	require.ErrorIs(t, target.PromoteMember(t.Context(), asked, n2), errNotAdded)
+}
