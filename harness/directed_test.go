@@ -147,6 +147,40 @@ func TestTheLastFaultIsHeldToo(t *testing.T) {
 	})
 }
 
+// A finishingPlan has finished once the time for faults is over, and it has made and seen through its moves.
+type finishingPlan struct{ plan }
+
+func (p *finishingPlan) Finished(v fault.View) bool {
+	return v.Left == 0 && len(p.moves) == 0 && len(v.Standing) == 0
+}
+
+func TestOnlyADirectorThatFinishesOutlastsTheTimeLimit(t *testing.T) {
+	const overtime = 4 * time.Second
+	for name, finishes := range map[string]bool{"it finishes": true, "it is cut off": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
+				p := &finishingPlan{plan{moves: []fault.Move{
+					{Start: kills("n2"), Wait: time.Hour},
+					{Wait: test.TimeLimit + overtime},
+					{Heal: []int{0}, Wait: time.Hour},
+				}}}
+				test.Lanes[0].Direct = func() fault.Director {
+					if finishes {
+						return p
+					}
+					return &p.plan
+				}
+				h, results, err := run(t, t.Context(), test)
+				require.NoError(t, err)
+				require.Equal(t, checking.Valid, results["recovery"].Verdict)
+
+				require.Equal(t, finishes, h.Notes().Faults[0].Healing > test.TimeLimit+overtime)
+			})
+		})
+	}
+}
+
 // Faults that a director leaves active are healed at the end. A failed heal ends the run.
 func TestActiveFaultsAreHealedAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -97,7 +97,7 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 		defer cancel()
 		wait.Sleep(ctx, t.faultTime())
 		due := time.Now()
-		running.AwaitSeries()
+		running.AwaitUnfinished()
 		p.awaitUpgrade(ctx)
 		p.overtime = time.Since(due)
 	})

@@ -19,6 +19,16 @@ func TestFailoversOutlastTheTimeLimit(t *testing.T) {
 	require.Regexp(t, "on 3 nodes .* for 1m5s", out)
 }
 
+func TestASearchAndItsReplayOutlastTheTimeLimit(t *testing.T) {
+	require.Contains(t, requireExit(t, child.Valid, "run", "--profile=search", "--dry-run"), "for at least 30s")
+	schedule := writeFile(t, "schedule.json", `{"version": 1, "nodes": ["n1", "n2", "n3"], "faults": [
+{"lane": "search", "at": "33s", "for": "2s",
+"fault": {"family": "kill", "nodes": ["n2"], "deeds": [{"deed": "kill", "nodes": ["n2"]}]}}]}`)
+	replay := []string{"run", "--dry-run", "--schedule", schedule}
+	require.Contains(t, requireExit(t, child.Valid, replay...), "for 38s")
+	require.Contains(t, requireExit(t, child.Valid, append(replay, "--time-limit=10s")...), "for 10s")
+}
+
 func TestOneNodeHasNoFailover(t *testing.T) {
 	require.Contains(t, refusedRun(t, "--nemesis=failover", "--nodes=1"), "needs another node")
 }

@@ -9,12 +9,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// Overtime returns a generous estimate of how long a test may outlast its time limit, because a series of failovers
-// and an upgrade run to their end. It is zero for other tests.
+// Overtime returns a generous estimate of how long a test may outlast its time limit, because a series of failovers,
+// an upgrade and the last scenario of a search run to their end. It is zero for other tests.
 func Overtime(t *harness.Test) (most time.Duration) {
 	const step, turns = 5 * time.Minute, 10 // the harness gives up on a step sooner
 	for _, l := range t.Lanes {
 		most += time.Duration(len(l.Series)) * step
+		if l.Name == searchStream && l.Direct != nil {
+			most += t.TimeLimit / 2
+		}
 		if slices.Contains(l.Needs(), capability.RollVersions) {
 			most += time.Duration(t.Nodes) * (step + turns*(l.Hold+l.Rest))
 		}
@@ -30,21 +33,25 @@ func Duration(t *harness.Test) string {
 	return t.TimeLimit.String()
 }
 
-// failoverStream is the name of the fault stream of --nemesis failover.
-const failoverStream = "failover"
+// These are the names of the fault streams of --nemesis failover and --nemesis search.
+const failoverStream, searchStream = "failover", "search"
 
-// fitReplay gives the replay of failovers or of an upgrade what their nemesis gave the original run: the servers' stock
-// timeouts for the former, and time beyond the limit for both.
+// fitReplay gives a replay what its nemesis gave the original run: the servers' stock timeouts for failovers, and the
+// time beyond the limit that [Overtime] describes.
 func fitReplay(t *harness.Test) {
 	const coolDown = 2 * time.Second
-	var outlasts bool
+	var outlasts, searched bool
 	var end time.Duration
 	for _, f := range t.Schedule.Faults {
 		if stock, ok := t.Target.(target.StockTimeoutSetter); ok && f.Lane == failoverStream {
 			stock.UseStockTimeouts()
 		}
 		outlasts = outlasts || f.Lane == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"
+		searched = searched || f.Lane == searchStream
 		end = max(end, time.Duration(f.At+f.For))
+	}
+	if searched && end > t.TimeLimit-coolDown && end < t.TimeLimit*3/2+coolDown { // a shorter limit is meant to cut it
+		outlasts = true
 	}
 	if outlasts && t.TimeLimit > 0 {
 		t.TimeLimit = max(t.TimeLimit, (end + coolDown + time.Second).Truncate(time.Second))

@@ -21,12 +21,23 @@ type directedDriver struct {
 	withdrawals sync.Map
 }
 
-// run carries out the director's moves until ctx ends. It holds a fault that has just taken effect for a moment longer,
-// unless the whole run ends.
-func (d *directedDriver) run(ctx, whole context.Context) {
+// A finisher is a director that decides when its faults end, which may be after the time limit. Any other director is
+// cut off at that limit.
+type finisher interface {
+	Finished(fault.View) bool
+}
+
+// run carries out the director's moves until ctx ends, or until a [finisher] has finished. For any other director, it
+// calls mayEnd at once. It holds a fault that has just taken effect for a moment longer, unless the whole run ends.
+func (d *directedDriver) run(ctx, whole context.Context, mayEnd func()) {
 	s := d.stream
 	s.randomized = true
 	director := d.spec.Direct()
+	f, finishes := director.(finisher)
+	if !finishes {
+		mayEnd()
+	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer func() {
 		cancel()
@@ -41,7 +52,11 @@ func (d *directedDriver) run(ctx, whole context.Context) {
 	s.env.WarmUp(ctx)
 	for ctx.Err() == nil {
 		seen := s.env.Events.Snapshot()
-		move := director.Next(s.rand, d.view(seen))
+		view := d.view(seen)
+		if finishes && f.Finished(view) {
+			return
+		}
+		move := director.Next(s.rand, view)
 		if ctx.Err() != nil {
 			return
 		}

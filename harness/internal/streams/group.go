@@ -72,9 +72,10 @@ func (e *Env) view(ctx context.Context) fault.View {
 
 // Group has the running fault streams of a test.
 type Group struct {
-	env         *Env
-	streams     []*faultStream
-	all, series sync.WaitGroup
+	env     *Env
+	streams []*faultStream
+	// all counts the streams that run, and unfinished those for which the time limit must wait.
+	all, unfinished sync.WaitGroup
 }
 
 // Start runs fault streams, and some rounds of a schedule with the given kinds of actions, until ctx ends. The schedule
@@ -84,17 +85,17 @@ func (e *Env) Start(
 ) *Group {
 	g := &Group{env: e}
 	for i, spec := range specs {
-		if spec.Series != nil {
-			g.series.Add(1)
-		}
+		g.unfinished.Add(1)
 		g.add(randomStreams+uint64(i), func(s *faultStream) {
+			mayEnd := sync.OnceFunc(g.unfinished.Done)
+			defer mayEnd()
 			switch {
 			case spec.Series != nil:
-				defer g.series.Done()
 				seriesDriver{stream: s, spec: spec}.run(ctx)
 			case spec.Direct != nil:
-				(&directedDriver{stream: s, spec: spec}).run(ctx, whole)
+				(&directedDriver{stream: s, spec: spec}).run(ctx, whole, mayEnd)
 			default:
+				mayEnd()
 				periodicDriver{stream: s, spec: spec, index: i}.run(ctx, whole)
 			}
 		})
@@ -122,8 +123,8 @@ func (g *Group) add(random uint64, drive func(*faultStream)) {
 	})
 }
 
-// AwaitSeries waits until the streams that have a series are done.
-func (g *Group) AwaitSeries() { g.series.Wait() }
+// AwaitUnfinished waits for the streams that may outlast the time limit: those with a series or a [finisher].
+func (g *Group) AwaitUnfinished() { g.unfinished.Wait() }
 
 // Wait waits until all streams have ended and healed their faults, and returns the errors of the heals.
 func (g *Group) Wait() (err error) {

@@ -13,7 +13,7 @@ type interruptible interface {
 	fault.Director
 	// busy reports whether an interruption would spoil what it is doing.
 	busy() bool
-	// betweenPlays reports whether it has made the last move of a scenario, and none of the next.
+	// betweenPlays reports whether it has made the last move of a scenario, and injected no fault of the next.
 	betweenPlays() bool
 	// skip tells it that it was set aside for d.
 	skip(d time.Duration)
@@ -24,7 +24,7 @@ func (*swarm) betweenPlays() bool { return true }
 func (*swarm) skip(time.Duration) {}
 
 func (w *watch) busy() bool           { return w.playing != nil }
-func (w *watch) betweenPlays() bool   { return w.playing.isOver() }
+func (w *watch) betweenPlays() bool   { return !w.playing.isUnderway() }
 func (w *watch) skip(d time.Duration) { w.played += time.Duration(scenarioShare * float64(d)) }
 
 // adaptive fits a scheduler to a target whose timeouts are unknown; see [target.Adaptive]. It first measures the

@@ -16,6 +16,8 @@ type search struct {
 	opening bool
 	opened  time.Duration // when the opening began, after the failover time had been measured
 	chosen  *adaptive     // set by the first call
+	// deadline is the time at which even an unfinished play is cut off.
+	deadline time.Duration
 	// writes is the number of acknowledged writes, and quietSince the time since which there was neither one nor a fault.
 	writes     uint64
 	quietSince time.Duration
@@ -67,6 +69,15 @@ func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	return s.chosen.Next(r, v)
 }
 
+// finished reports whether the faults may end. A scenario tests little before its last steps, and a run has only a few,
+// so the one that is underway at the time limit may go on for up to half as long as the faults have lasted.
+func (s *search) finished(v fault.View) bool {
+	if v.Left > 0 {
+		return false
+	}
+	return v.Elapsed >= s.deadline || s.leftAlone || s.chosen.inner.betweenPlays()
+}
+
 // allowsStalls reports whether a stall would spoil nothing: neither the measurement of a failover, nor a hang that the
 // checkers have yet to see.
 func (s *search) allowsStalls(v fault.View) bool {
@@ -87,6 +98,7 @@ func (s *search) measured(v fault.View) bool {
 // open begins the run.
 func (s *search) open(r *rand.Rand, v fault.View) {
 	s.chosen = &adaptive{Catalogue: s.Catalogue}
+	s.deadline = (v.Elapsed + v.Left) * 3 / 2
 	s.opening = hasKnownQuorum(v) && rotation[v.Seed%Turns] != onRareScenarios // those need the whole run
 	if s.opening {
 		s.chosen.inner = only(s.Catalogue, r, v, rivalCandidates(s.Catalogue, v))
@@ -112,7 +124,7 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	wantsOverlaps := focus == onOverlaps || focus == onMishaps || focus == onRareScenarios && alone(v)
 	if wantsOverlaps && (len(v.Nodes) >= minNodes || alone(v)) {
 		if o := newOverlaps(s.withExplicit(), v); o != nil {
-			return &overlapping{Catalogue: s.withExplicit(), overlaps: o}
+			return &overlapping{Catalogue: s.withExplicit(), overlaps: o, deadline: s.deadline}
 		}
 	}
 
@@ -160,15 +172,17 @@ type overlapping struct {
 	Catalogue
 	overlaps *overlaps
 	playing  *play
+	deadline time.Duration // see [search]
 }
 
 // The other runs of a search have the long faults.
 func (*overlapping) busy() bool         { return true }
 func (*overlapping) skip(time.Duration) {}
 
-func (o *overlapping) betweenPlays() bool { return o.playing.isOver() }
+func (o *overlapping) betweenPlays() bool { return !o.playing.isUnderway() }
 
 func (o *overlapping) Next(r *rand.Rand, v fault.View) fault.Move {
+	v.Left = o.deadline - v.Elapsed // only the deadline would release a held goroutine
 	for {
 		if o.playing == nil {
 			o.playing = newPlay(o.Catalogue, r, o.overlaps.scenario)

@@ -90,6 +90,36 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 	}
 }
 
+func TestTheLastPlayOfARunIsFinished(t *testing.T) {
+	const length = 28 * time.Second
+	var outlasted int
+	for seed := range uint64(10 * Turns) {
+		v := searchView(3)
+		v.Seed = seed
+		v.MajorityServes = true
+		v.Left = length
+		s, r := &search{Catalogue: builtIn()}, rand.New(rand.NewPCG(seed, 1))
+		for id := 0; !s.finished(v); id++ {
+			v.Events = map[fault.Trigger]uint64{acknowledged: uint64(id)}
+			m := s.Next(r, v)
+			v.Standing = afterHealing(v, m.Heal).Standing
+			if m.Start != nil {
+				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
+			}
+			v.Elapsed += min(m.Wait, rearmInterval)
+			v.Left = max(0, length-v.Elapsed)
+		}
+
+		require.GreaterOrEqual(t, v.Elapsed, length, "seed %d", seed)
+		require.LessOrEqual(t, v.Elapsed, length*3/2+rearmInterval, "seed %d", seed)
+		if v.Elapsed > length+rearmInterval && v.Elapsed < length*3/2 {
+			outlasted++
+			require.Empty(t, v.Standing, "seed %d: the play has healed its faults itself", seed)
+		}
+	}
+	require.Greater(t, outlasted, 3*Turns)
+}
+
 func TestOnlyTheCutsOfASearchRefuseConnections(t *testing.T) {
 	for name, test := range map[string]struct {
 		catalogue Catalogue

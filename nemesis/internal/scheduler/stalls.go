@@ -49,6 +49,9 @@ func isStall(f fault.Active) bool { return f.Fault.Deeds[0].Kind == StallAction 
 // isWaiting reports whether a stall has not caught a goroutine yet.
 func isWaiting(f fault.Active) bool { return f.Changing && f.Since == 0 }
 
+// Finished tells the harness whether the faults may end.
+func (s *stalls) Finished(v fault.View) bool { return s.inner.finished(v) }
+
 func (s *stalls) Next(r *rand.Rand, v fault.View) fault.Move {
 	var own, others []fault.Active
 	for _, f := range v.Standing {

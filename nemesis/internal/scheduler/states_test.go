@@ -189,7 +189,7 @@ func TestThePowerFailsOnlyAfterALateSnapshot(t *testing.T) {
 		require.Less(t, reconnection(v), late)
 		p := newPlay(builtIn().withExplicit(), r, powerAfterSnapshot)
 		arrival, powerFailed := history.Never, history.Never
-		for id := 0; !p.isOver(); id++ {
+		for id := 0; len(p.steps) > 0; id++ {
 			if v.Elapsed >= arrival {
 				v.Events = map[fault.Trigger]uint64{snapshotInstalled: 1}
 			}

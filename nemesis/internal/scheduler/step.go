@@ -78,8 +78,10 @@ func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	return m, true
 }
 
-// isOver reports whether a play, which may be nil, has no move left.
-func (p *play) isOver() bool { return p == nil || len(p.steps) == 0 }
+// isUnderway reports whether a play, which may be nil, has injected a fault and has moves left.
+func (p *play) isUnderway() bool {
+	return p != nil && len(p.steps) > 0 && (p.starting != nil || len(p.faults) > 0)
+}
 
 // abandon drops the steps after the current one. If an election is overdue, a heal would hide why, so the faults of a
 // minority are kept until the others have been probed.
