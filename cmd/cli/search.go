@@ -52,9 +52,9 @@ func newSearchCommand(a app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "search",
 		Short: "Search for bugs with many short runs, night after night",
-		Long: `Make short runs until the time budget is spent, each with the settings and the
-overlaps of operations that were tried least. A finding does not end the search:
-it is shrunk to a reproducer, which 'sunder repeat' runs.
+		Long: `Make short runs until the time budget is spent, each with other settings and
+faults. A finding does not end the search: it is shrunk to a reproducer, which
+'sunder repeat' runs.
 
 The output directory gets search.html, junit.xml, coverage.out for 'go tool
 cover', and ledger.json, which records what was tried. A search in the same

@@ -84,14 +84,6 @@ func (l *Ledger) reach(group, name string, reached bool) {
 	l.Features[group][name] = l.Features[group][name] || reached
 }
 
-// Novelty returns the share of the pairs among some randomized settings that no run has had. Most bugs that depend on
-// settings depend on at most two (Kuhn et al., IEEE TSE 2004).
-func (l *Ledger) Novelty(settings map[string]string) float64 {
-	all := pairs(settings)
-	unseen := slices.DeleteFunc(slices.Clone(all), func(pair string) bool { return l.Settings[pair] })
-	return float64(len(unseen)) / float64(max(1, len(all)))
-}
-
 func (l *Ledger) addSettings(pairs []string) {
 	for _, pair := range pairs {
 		if len(l.Settings) < maxSettings {

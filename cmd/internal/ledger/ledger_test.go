@@ -102,8 +102,7 @@ func TestRecord(t *testing.T) {
 	record("5", history.Failpoints{Passed: []string{"b"}, Missed: []string{"a", "c"}})
 	require.Equal(t, map[string]bool{"a": true, "b": true, "c": false}, l.Failpoints)
 	require.Equal(t, map[string]map[string]bool{Goals: {"seen": false}}, l.Features)
-	require.Zero(t, l.Novelty(map[string]string{"nodes": "3", "clients": "9", "target-flag": "a=1,b=2"}))
-	require.InDelta(t, 2.0/3, l.Novelty(map[string]string{"nodes": "4", "target-flag": "a=1,b=2"}), 0.01)
+	require.Equal(t, map[string]bool{"nodes=3 a=1": true, "nodes=3 b=2": true, "nodes=5 a=1": true, "nodes=5 b=2": true, "a=1 b=2": true}, l.Settings)
 }
 
 // The ledger is filled beyond all its bounds, with every operation held at every failpoint of a server like etcd.

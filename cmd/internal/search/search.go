@@ -1,5 +1,5 @@
-// Package search makes the runs of 'sunder search': many short ones, each in its own process and each spent on what the
-// [ledger.Ledger] lists as least tried. Package record computes its result.
+// Package search makes the runs of 'sunder search': many short ones, each in its own process. A [ledger.Ledger]
+// carries their counts of overlaps and stalls from run to run. Package record computes its result.
 package search
 
 import (

@@ -191,23 +191,6 @@ func TestAKnownBugIsNamedOnce(t *testing.T) {
 	require.Equal(t, [][]string{{"tolerated x"}, nil}, named)
 }
 
-func TestTheLeastTriedSettingsComeFirst(t *testing.T) {
-	s := scripted(t.TempDir(), "valid")
-	s.Earlier = ledger.New("raft")
-	s.Earlier.Settings["a=1 b=1"] = true
-	asked, novel := 0, ""
-	s.Settings = func(args []string) (map[string]string, error) {
-		if asked++; asked != 3 {
-			return map[string]string{"a": "1", "b": "1"}, nil
-		}
-		novel = args[0]
-		return map[string]string{"a": "1", "b": "2"}, nil
-	}
-	_, err := s.Run(t.Context())
-	require.NoError(t, err)
-	require.Contains(t, strings.Fields(calls(s)[0]), novel)
-}
-
 func TestFailFastAndTheRaceDetector(t *testing.T) {
 	s := scripted(t.TempDir(), append(repeat("valid", 10), "log/a", "valid")...)
 	s.FailFast = true

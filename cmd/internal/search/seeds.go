@@ -9,21 +9,14 @@ import (
 	"github.com/sunder-dev/sunder/nemesis"
 )
 
-const (
-	// sampled is how many seeds are looked at for each run, to find some with the cluster size that is due.
-	sampled = 16
-	// candidates is how many of those are compared. With many more, rare settings would crowd out common ones.
-	candidates = 4
-)
+// sampled is how many seeds are looked at for each run, to find one with the cluster size that is due.
+const sampled = 16
 
-// A candidate is a seed, and the settings that it gives.
+// A candidate is a seed, and the size of its cluster. That is empty if the user has chosen the size.
 type candidate struct {
-	seed     uint64
-	settings map[string]string
+	seed uint64
+	size string
 }
-
-// size is empty if the user has chosen the size of the cluster.
-func (c candidate) size() string { return c.settings["nodes"] }
 
 // sizes gives each cluster size the share of runs that the profile intends. A search has too few runs to leave that to
 // chance.
@@ -32,23 +25,23 @@ type sizes struct {
 	seeds, runs  int
 }
 
-// next returns those of the candidates whose size is furthest behind its share, and counts a run of that size.
-func (s *sizes) next(all []candidate) []candidate {
+// next returns a candidate whose size is furthest behind its share, and counts a run of that size.
+func (s *sizes) next(all []candidate) candidate {
 	if s.offered == nil {
 		s.offered = map[string]int{}
 		s.run = map[string]int{}
 	}
 	for _, c := range all {
-		s.offered[c.size()]++
+		s.offered[c.size]++
 	}
 	s.seeds += len(all)
 	s.runs++
 	owed := func(c candidate) float64 {
-		return float64(s.runs*s.offered[c.size()])/float64(s.seeds) - float64(s.run[c.size()])
+		return float64(s.runs*s.offered[c.size])/float64(s.seeds) - float64(s.run[c.size])
 	}
-	due := slices.MaxFunc(all, func(a, b candidate) int { return cmp.Compare(owed(a), owed(b)) }).size()
-	s.run[due]++
-	return slices.DeleteFunc(all, func(c candidate) bool { return c.size() != due })
+	due := slices.MaxFunc(all, func(a, b candidate) int { return cmp.Compare(owed(a), owed(b)) })
+	s.run[due.size]++
+	return due
 }
 
 // seedInTurn returns a random seed that gives the nemesis the turn after that of the last run. A short search that left
@@ -59,8 +52,8 @@ func (s *state) seedInTurn() uint64 {
 	return s.rand.Uint64N(math.MaxUint32/turns)*turns + turn
 }
 
-// nextSeed returns the seed, of a few with the size that is due, whose settings have been tried least. A run
-// with the race detector has a small cluster whatever its seed, so it takes no size's turn.
+// nextSeed returns a seed with the cluster size that is due. A run with the race detector has a small cluster whatever
+// its seed, so it takes no size's turn.
 func (s *state) nextSeed(race bool) (uint64, error) {
 	var all []candidate
 	for range sampled {
@@ -69,18 +62,15 @@ func (s *state) nextSeed(race bool) (uint64, error) {
 		if err != nil {
 			return 0, fmt.Errorf("seed %d: %w", seed, err)
 		}
-		all = append(all, candidate{seed, settings})
+		all = append(all, candidate{seed, settings["nodes"]})
 	}
 
-	due := all
+	due := all[0]
 	if !race {
 		due = s.sizes.next(all)
 	}
-	best := slices.MaxFunc(due[:min(candidates, len(due))], func(a, b candidate) int {
-		return cmp.Compare(s.ledger.Novelty(a.settings), s.ledger.Novelty(b.settings))
-	})
-	if best.size() != "1" { // a single member cannot play most scenarios, so the next run has the same turn
+	if due.size != "1" { // a single member cannot play most scenarios, so the next run has the same turn
 		s.turnsTaken++
 	}
-	return best.seed, nil
+	return due.seed, nil
 }

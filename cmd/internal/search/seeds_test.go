@@ -21,9 +21,9 @@ func TestEachSizeGetsItsShare(t *testing.T) {
 		for range len(offered) {
 			var all []candidate
 			for range sampled {
-				all = append(all, candidate{settings: map[string]string{"nodes": offered[r.IntN(len(offered))]}})
+				all = append(all, candidate{size: offered[r.IntN(len(offered))]})
 			}
-			runs[s.next(all)[0].size()]++
+			runs[s.next(all).size]++
 		}
 		for size, share := range map[string]int{"3": 5, "5": 3, "4": 1, "1": 1} {
 			require.InDelta(t, share, runs[size], 1, "seed %d, size %s", seed, size)
