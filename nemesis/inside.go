@@ -13,12 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
-const (
-	// operationWait is how long an operation has to reach an armed failpoint, beyond the time that it needs to begin.
-	operationWait = 600 * time.Millisecond
-	// remainderWait is how long a traced operation may go on after its release.
-	remainderWait = 200 * time.Millisecond
-)
+// operationWait is how long an operation has to reach an armed failpoint, beyond the time that it needs to begin.
+const operationWait = 600 * time.Millisecond
 
 // holdInOperation holds a goroutine of a node in the operation that other faults cause while the trap is set.
 func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection, name string, s freezeSettings) error {
@@ -30,12 +26,8 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 		in.RestartIfExits(name)
 	}
 	holding, release := context.WithCancel(context.WithoutCancel(ctx)) // a trap lasts as long as its context
-	tracing := false
-	in.OnHeal(func(ctx context.Context) error {
+	in.OnHeal(func(context.Context) error {
 		release()
-		if tracing && wait.Sleep(ctx, remainderWait) {
-			c.endTrace(ctx, n, s)
-		}
 		return nil
 	})
 
@@ -55,18 +47,13 @@ func (c *pointChooser) holdInOperation(ctx context.Context, in *fault.Injection,
 	if len(trap.wanted) == 0 {
 		trap = c.choose(points, s, patience)
 	}
-	caught, err := spring(holding, n, trap.Trap)
+	caught, err := trapOnce(holding, n, trap.Trap)
 	if err != nil {
-		release()
-		if trap.Trace > 0 {
-			c.endTrace(ctx, n, s)
-		}
 		c.recordAttempt(in.DidNot, s, trap, "")
 		in.DidNot("did_not_stand", err.Error())
 		return err
 	}
 
-	tracing = trap.Trace > 0
 	limitHold(holding, in, release)
 	var sources pointSources
 	sources.learn(name, points)
@@ -85,38 +72,13 @@ func awaitFailpoints(ctx context.Context, n node.FailpointSetter) ([]failpoint.P
 	return points, err
 }
 
-// spring sets a trap until ctx ends, and returns where it has caught a goroutine.
-func spring(ctx context.Context, n node.FailpointSetter, trap failpoint.Trap) (caught string, err error) {
-	awaitHit, err := n.SetTrap(ctx, trap)
-	if err != nil {
-		return "", err
-	}
-	return awaitHit()
-}
-
-// endTrace learns what a trace has seen, and ends it by beginning another one that has no duration.
-func (c *pointChooser) endTrace(ctx context.Context, n node.FailpointSetter, s freezeSettings) {
-	ctx, cancel := context.WithTimeout(ctx, pointWait)
-	defer cancel()
-	points, err := n.Failpoints(ctx)
-	if err != nil { // the process has ended, and the trace with it
-		return
-	}
-	c.learn(s, points)
-	if awaitHit, err := n.SetTrap(ctx, failpoint.Trap{Trace: time.Nanosecond}); err == nil {
-		cancel()
-		_, _ = awaitHit() // it has no failpoint to catch at
-	}
-}
-
 // insideEvidence is the evidence of a hold whose operation has known functions.
 type insideEvidence struct {
 	// Inside is the operation, if a goroutine was caught in it.
 	Inside string `json:"inside"`
 	// Missed has the failpoints at which the trap was meant to catch, if it caught at none of them.
 	Missed []string `json:"missed"`
-	// Passes has, by operation, the failpoints that traces have shown since the last hold. Most of an operation runs
-	// only after its hold is healed, and a heal has no evidence.
+	// Passes has, by operation, failpoints that it was seen to pass. Only earlier releases recorded those.
 	Passes map[string][]string `json:"passes"`
 }
 
@@ -133,7 +95,5 @@ func (c *pointChooser) recordAttempt(note func(string, any), s freezeSettings, t
 		missed = trap.wanted
 		note("missed", missed)
 	}
-	if learned := c.count(s, caught, missed); len(learned) > 0 {
-		note("passes", learned)
-	}
+	c.count(s, caught, missed)
 }

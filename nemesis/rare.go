@@ -1,10 +1,8 @@
 package nemesis
 
 import (
-	"cmp"
-	"maps"
+	"math"
 	"math/rand/v2"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -14,17 +12,13 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 )
 
-// A pointChooser chooses where to hold operations. It adds what its run tries and learns to that of earlier runs.
+// A pointChooser chooses where to hold operations. It adds what its run tries to that of earlier runs.
 type pointChooser struct {
 	mu    sync.Mutex
 	tried Tried
-	// unrecorded has, by operation, the failpoints that the run has learned and that its history does not have yet.
-	unrecorded map[string][]string
 }
 
-func newPointChooser(tried Tried) *pointChooser {
-	return &pointChooser{tried: tried.clone(), unrecorded: map[string][]string{}}
-}
+func newPointChooser(tried Tried) *pointChooser { return &pointChooser{tried: tried.clone()} }
 
 // A placedTrap is a trap for an operation.
 type placedTrap struct {
@@ -50,27 +44,27 @@ func (c *pointChooser) choose(points []failpoint.Point, s freezeSettings, patien
 		return trapAt(s, guess(r, points, s))
 	}
 
-	wanted := c.leastTried(r, points, s)
-	t := trapAt(s, wanted)
-	// A trace slows the server down, but an operation does not take the same path each time.
-	const wellKnown, traceOneIn = 8, 3
-	passed := c.tried[scheduler.Base(s.During)]
-	if len(wanted) == 0 || len(passed) < wellKnown || r.IntN(traceOneIn) == 0 {
-		t.Trace = patience + scheduler.LongestHold
+	known := c.known(points, s)
+	misses := c.tried[s.During][""][scheduler.Any]
+	seldom := rare(points)
+	var wanted []string
+	if len(known) > 0 && r.IntN(2+misses) > 0 { // misses suggest that no failpoint is left to discover
+		wanted = []string{c.leastTried(r, known, seldom, s)}
 	}
+	t := trapAt(s, wanted)
 	if t.InsideFor == 0 {
 		return t
 	}
 
-	// A trap that explores arms new failpoints first. An operation that recurs, or begins late, is caught at any of the
-	// others if it passes none of the first.
-	seldom := rare(points)
+	// The first armed failpoint masks the later ones, so only a random part of the new ones is armed at once. An
+	// operation that recurs, or begins late, is caught at any of the others if it passes none of that part.
+	density := 1 / float64(int(1)<<r.IntN(4))
+	changed := among(points, s.Prefer.sample(r))
 	for _, p := range points {
-		switch {
-		case len(wanted) == 0 && passed[p.Name] == nil && r.Float64() < c.ownness(p, seldom):
+		isNew := !slices.Contains(known, p) && r.Float64() < density*promise(p, seldom)
+		t.After[p.Name] = patience * 2 / 3
+		if isNew || slices.Contains(wanted, p.Name) || slices.Contains(changed, p) {
 			t.After[p.Name] = 0
-		case !slices.Contains(wanted, p.Name):
-			t.After[p.Name] = patience * 2 / 3
 		}
 	}
 	return t
@@ -90,56 +84,36 @@ func trapAt(s freezeSettings, names []string) placedTrap {
 	return t
 }
 
-// leastTried returns a few of the failpoints that an operation is known to pass: those that have met the next operation
-// least often. While few are known, it often returns none, so that the trap explores.
-func (c *pointChooser) leastTried(r *rand.Rand, points []failpoint.Point, s freezeSettings) (names []string) {
+// known returns the failpoints that an operation is known to pass.
+func (c *pointChooser) known(points []failpoint.Point, s freezeSettings) []failpoint.Point {
 	passed := c.tried[scheduler.Base(s.During)]
-	known := slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
+	return slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool {
 		return passed[p.Name] == nil && !s.names(p.Name)
 	})
-	if r.IntN(1+len(known)) == 0 || len(passed) == 0 && r.IntN(2) == 0 {
-		return nil
-	}
-	if changed := among(known, s.Prefer.sample(r)); len(changed) > 0 {
-		known = changed
-	}
-
-	// An operation goes through several packages. One that takes many locks must not get all the holds.
-	inPackage := map[string]float64{}
-	for _, p := range known {
-		inPackage[path.Dir(p.Source)]++
-	}
-	seldom := rare(points)
-	effort := map[string]float64{}
-	for _, p := range known {
-		weight := c.ownness(p, seldom) / inPackage[path.Dir(p.Source)]
-		if byAuthors(p) && !s.names(p.Name) { // named ones have a head start, because they are known without a trace
-			weight *= 2
-		}
-		effort[p.Name] = (c.tried.effort(s, p.Name) + r.ExpFloat64()) / weight
-	}
-	names = slices.Sorted(maps.Keys(effort))
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(effort[a], effort[b]) })
-
-	// An operation does not pass all of its failpoints each time. But the earlier of two masks the later one.
-	hedge := 1 + r.IntN(2)
-	names = names[:min(len(names), hedge)]
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return s.names(name) != s.names(names[0]) })
 }
 
-// ownness rates, up to 1, how likely a failpoint is in the code of one operation. That says more about the operation
-// than a lock that every call takes.
-func (c *pointChooser) ownness(p failpoint.Point, seldom []failpoint.Point) float64 {
-	sharers := 0
-	for operation, points := range c.tried {
-		if points[p.Name] != nil && operation == scheduler.Base(operation) {
-			sharers++
+// leastTried returns the known failpoint that has met the next operation least often, relative to its promise.
+func (c *pointChooser) leastTried(r *rand.Rand, known, seldom []failpoint.Point, s freezeSettings) (name string) {
+	least := math.Inf(1)
+	for _, p := range known {
+		if effort := (c.tried.effort(s, p.Name) + r.ExpFloat64()) / promise(p, seldom); effort < least {
+			least = effort
+			name = p.Name
 		}
 	}
-	if !slices.Contains(seldom, p) {
-		sharers += 3
+	return name
+}
+
+// promise rates a failpoint. Its authors have placed it for a reason, and a lock that every call takes says little
+// about one operation.
+func promise(p failpoint.Point, seldom []failpoint.Point) float64 {
+	switch {
+	case byAuthors(p):
+		return 2
+	case slices.Contains(seldom, p):
+		return 1
 	}
-	return 1 / float64(max(1, sharers))
+	return 0.25
 }
 
 // guess returns failpoints for an operation whose functions are unknown: some that the process seldom passes.
@@ -166,27 +140,11 @@ func among(points []failpoint.Point, names []string) []failpoint.Point {
 	return slices.DeleteFunc(slices.Clone(points), func(p failpoint.Point) bool { return !slices.Contains(names, p.Name) })
 }
 
-// learn notes the failpoints that a trace has seen an operation pass.
-func (c *pointChooser) learn(s freezeSettings, points []failpoint.Point) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	operation := scheduler.Base(s.During)
-	for _, p := range points {
-		if p.Traced == s.Inside && c.tried[operation][p.Name] == nil {
-			c.tried.counts(operation, p.Name)
-			c.unrecorded[operation] = append(c.unrecorded[operation], p.Name)
-		}
-	}
-}
-
-// count counts an attempt, and returns what the run has learned since the last one.
-func (c *pointChooser) count(s freezeSettings, caught string, missed []string) (learned map[string][]string) {
+// count counts an attempt.
+func (c *pointChooser) count(s freezeSettings, caught string, missed []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.tried.addInside(s, caught, missed)
-	learned = c.unrecorded
-	c.unrecorded = map[string][]string{}
-	return learned
 }
 
 // rare returns the failpoints that a process has passed at most a few times, or that it passes seldom.

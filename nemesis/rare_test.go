@@ -48,10 +48,7 @@ func TestHoldsWalkThroughAnOperation(t *testing.T) {
 	for i := range 500 {
 		points = append(points, failpoint.Point{Name: fmt.Sprint("store.rare.", i)})
 	}
-	traced := slices.Clone(points[:20])
-	for i := range traced {
-		traced[i].Traced = inside
-	}
+	passed := points[:20]
 	c, misses := newPointChooser(nil), 0
 	for i := range uint64(100) {
 		s := freezeSettings{During: "defragment", Inside: inside, Then: []string{"crash"}, Draw: i}
@@ -59,17 +56,14 @@ func TestHoldsWalkThroughAnOperation(t *testing.T) {
 		require.Equal(t, inside, trap.Inside)
 		require.Equal(t, forever, trap.InsideFor)
 		armed, caught := armedAtOnce(trap), ""
-		if at := slices.IndexFunc(traced, func(p failpoint.Point) bool { return slices.Contains(armed, p.Name) }); at >= 0 {
-			caught = traced[at].Name
+		if at := slices.IndexFunc(passed, func(p failpoint.Point) bool { return slices.Contains(armed, p.Name) }); at >= 0 {
+			caught = passed[at].Name
 		} else {
 			misses++
 		}
 		c.count(s, caught, nil)
-		if trap.Trace > 0 {
-			c.learn(s, traced)
-		}
 	}
-	for _, p := range traced {
+	for _, p := range passed {
 		require.Positive(t, c.tried["defragment"][p.Name]["crash"], p.Name)
 	}
 	require.Less(t, misses, 12)

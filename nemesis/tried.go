@@ -16,7 +16,7 @@ import (
 // goroutine, then by the failpoint, and then by the operation that it caused meanwhile. The failpoint "" counts the
 // attempts that caught nothing. The name of an operation whose peer was impaired ends in "/stalled" or "/cut-off".
 //
-// After [Tried.RecordInside], an operation also has the failpoints that it is only known to pass, without counts. The
+// After [Tried.RecordInside], an operation can also have failpoints that it is only known to pass, without counts. The
 // second operation "*" counts each attempt once, and "" how often a trap has waited at a failpoint in vain. "!"
 // counts the errors at a failpoint after which the server exited.
 type Tried map[string]map[string]map[string]int

@@ -28,12 +28,10 @@ const Any = "*"
 
 // knowledge is what earlier overlaps have shown of an operation.
 type knowledge struct {
-	// points counts the failpoints that it passes, and inLibrary those of them in the Raft library.
+	// points counts the failpoints that it is known to pass, and inLibrary those of them in the Raft library.
 	points, inLibrary int
 	// catches and misses count the attempts to hold it.
 	catches, misses int
-	// traced says that it has run to its end under a trace. A crash cuts a trace short.
-	traced bool
 }
 
 // newOverlaps returns nil for a cluster without failpoints.
@@ -71,7 +69,6 @@ func (o *overlaps) remember(first string, points map[string]map[string]int) {
 		}
 		if point == "" {
 			k.misses += counts[Any]
-			k.traced = true
 			continue
 		}
 		k.catches += counts[Any]
@@ -79,7 +76,6 @@ func (o *overlaps) remember(first string, points map[string]map[string]int) {
 			continue
 		}
 		k.points++
-		k.traced = k.traced || len(counts) == 0
 		if strings.HasPrefix(point, raftPackage+".") {
 			k.inLibrary++
 		}
@@ -124,7 +120,7 @@ func (o *overlaps) possible(first, second operation) bool {
 // onlyInLibrary reports whether a careful overlap cannot hold an operation and let it resume.
 func (o *overlaps) onlyInLibrary(op operation) bool {
 	k := o.known[Base(op.name)]
-	return o.careful && k.traced && k.points > 0 && k.inLibrary == k.points
+	return o.careful && k.misses > 0 && k.points > 0 && k.inLibrary == k.points
 }
 
 // crashWeight is how many times as often as another operation a crash follows one on the storage. It shows what each
@@ -204,7 +200,6 @@ func (o *overlaps) mustCrash(r *rand.Rand, first, second operation) bool {
 	case o.onlyInLibrary(first):
 		return true
 	default: // only a crash lets the library's failpoints have their turn
-		passesLibrary := k.traced && k.inLibrary > 0
-		return passesLibrary && r.IntN(4) == 0
+		return k.inLibrary > 0 && r.IntN(4) == 0
 	}
 }
