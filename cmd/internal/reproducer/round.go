@@ -48,9 +48,6 @@ const (
 	overrun = 300 * time.Millisecond
 )
 
-// The name of a stall at a block, and the target selector of a fault that a search has injected because of one.
-const stallName, besideStall = "freeze:block", "beside-stall"
-
 // roundOf returns the faults that began before a violation. It has none if they cannot be read.
 func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r round) {
 	recorded, err := fault.ScheduleOf(h)
@@ -87,9 +84,6 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 		s.For = min(s.For, fault.Duration(max(violation-f.InForce, 0)+overrun))
 		s.Leader = leaderAt(elections, f.Began)
 		s.When = eventBefore(notes, elections, previous, f.Began)
-		if s.Fault.Aim == besideStall && (len(r.steps) == 0 || r.steps[len(r.steps)-1].Fault.Aim != besideStall) {
-			s.When = &fault.Trigger{Event: fault.InEffect, Fault: stallName}
-		}
 		if f.Healing <= violation {
 			s.Until = electionBefore(elections, f.Began, f.Healing)
 		}
@@ -334,10 +328,6 @@ func (r round) schedule() (steps []fault.Scheduled, every time.Duration) {
 		f := fault.Scheduled{Leader: s.Leader, Fault: s.Fault, For: rounded(max(time.Duration(s.For), leastHold))}
 		if s.Lane == "failover" { // it selects the servers' stock timeouts
 			f.Lane = s.Lane
-		}
-		isStall := func(earlier step) bool { return earlier.Name() == stallName }
-		if s.When != nil && s.When.Event == fault.InEffect && !slices.ContainsFunc(r.steps[:i], isStall) {
-			s.When = nil // the shrinker has removed the stall
 		}
 		switch {
 		case s.When != nil && i > 0 && !r.timed: // the cause of the first step's event is not in the round

@@ -182,21 +182,6 @@ func TestAStallWaitsAheadOfItsGoroutine(t *testing.T) {
 	require.Contains(t, strings.Join(scheduleOf(t, r), "\n"), "at 1.39s kill n5 for 100ms")
 }
 
-func TestAFaultBesideAStallWaitsForIt(t *testing.T) {
-	h := newRecording(t)
-	h.fault(7000, 60, "freeze:block", `"deed":"stall-block","nodes":["n4"],"with":{"block":"a.f~block.1","waited":"1s"}`)
-	h.Fault(1, "kill", `{"family":"kill","aim":"beside-stall","nodes":["n4"],"deeds":[{"deed":"kill","nodes":["n4"]}]}`, history.OK, "")
-	h.At += 100 * time.Millisecond
-	h.Heal(1)
-	r := roundOf(&h.History, 8*time.Second, nil)
-	require.Contains(t, strings.Join(scheduleOf(t, r), "\n"), "after 0s when fault:freeze:block kill leader for 100ms")
-
-	r = roundOf(&h.History, 8*time.Second, nil)
-	r.steps[0] = r.steps[1]
-	r.steps[0].When = nil
-	require.NotContains(t, strings.Join(scheduleOf(t, r), "\n"), "when", "the stall is gone")
-}
-
 func TestOnlyAnIdentifiedBugNarrowsTheKnownBugs(t *testing.T) {
 	for want, known := range map[string]history.KnownBug{
 		"fail:db#1": {Ref: "db#1", Narrow: true},

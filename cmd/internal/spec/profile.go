@@ -106,7 +106,7 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 func search(r *rand.Rand, system target.Entry) Settings {
 	chosen := swarm(r, system)
 	chosen["nemesis"] = "search"
-	sizes := strings.Fields("3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 5 5 4 4 7")
+	sizes := strings.Fields("3 3 3 3 3 3 3 3 3 3 5 5 5 5 5 5 5 4 4 5")
 	chosen["nodes"] = sizes[r.IntN(len(sizes))]
 	if system.Search == nil {
 		return chosen

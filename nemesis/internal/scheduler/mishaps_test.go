@@ -63,7 +63,7 @@ func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
 	require.GreaterOrEqual(t, len(probes), 4)
 }
 
-func TestARunWithMishapsKeepsItsLeaderAfterTheOpening(t *testing.T) {
+func TestARunWithMishapsKeepsItsLeader(t *testing.T) {
 	const faultTime = time.Minute
 	for seed := range uint64(8) {
 		s, v := &search{Catalogue: builtIn()}, searchView(5)
@@ -71,23 +71,18 @@ func TestARunWithMishapsKeepsItsLeaderAfterTheOpening(t *testing.T) {
 		v.MajorityServes = true
 		v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}, "n4": {}, "n5": {}}
 		r := rand.New(rand.NewPCG(seed, 1))
-		inOpening, later := 0, 0
+		faults := 0
 		for id := 0; v.Elapsed < faultTime; id++ {
 			v.Left = faultTime - v.Elapsed
 			m := s.Next(r, v)
 			v.Standing = afterHealing(v, m.Heal).Standing
 			if m.Start != nil {
-				if s.opening {
-					inOpening++
-				} else {
-					later++
-					require.False(t, threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
-				}
+				faults++
+				require.False(t, threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
 				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
 			}
 			v.Elapsed += m.Wait
 		}
-		require.Positive(t, inOpening, "seed %d", seed)
-		require.Positive(t, later, "seed %d", seed)
+		require.Positive(t, faults, "seed %d", seed)
 	}
 }

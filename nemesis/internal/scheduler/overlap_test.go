@@ -228,7 +228,7 @@ func TestOverlapsNeedFailpoints(t *testing.T) {
 		return runs
 	}
 	v := ableView(3)
-	require.Equal(t, 3, withOverlaps(v))
+	require.Equal(t, 2, withOverlaps(v))
 	v.Can = slices.DeleteFunc(v.Can, func(c capability.Name) bool { return c == capability.NodeFailpoint })
 	require.Zero(t, withOverlaps(v))
 }

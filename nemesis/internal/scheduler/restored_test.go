@@ -41,7 +41,7 @@ func TestARestoredMemberLeads(t *testing.T) {
 	}
 }
 
-func TestASearchOfATargetFileOpensWithRivalsAfterItsMeasurement(t *testing.T) {
+func TestASearchOfATargetFileMeasuresItsFailoverFirst(t *testing.T) {
 	v := searchView(3)
 	v.Timing = nil
 	v.Adapt = true
@@ -61,7 +61,6 @@ func TestASearchOfATargetFileOpensWithRivalsAfterItsMeasurement(t *testing.T) {
 	v.Standing = nil
 	at(9 * time.Second)
 	at(10 * time.Second)
-	require.True(t, s.opening)
 	require.True(t, slices.ContainsFunc(s.chosen.inner.(*watch).candidates, func(c candidate) bool { return c.whole }))
 	require.Equal(t, 666*time.Millisecond, s.chosen.timing(v).Election.Truncate(time.Millisecond))
 }

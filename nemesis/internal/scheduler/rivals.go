@@ -16,14 +16,14 @@ import (
 // short, and this file has the scenarios that prolong it. Clients rush to the new leader and then to the old one, which
 // may answer a comparison or a deletion from its own state, because there the call would change nothing.
 
-// rivalCandidates returns those scenarios.
+// rivalCandidates returns those of them that a default run lacks.
 func rivalCandidates(c Catalogue, v fault.View) []candidate {
-	parts := []candidate{
-		{scenario: forgetfulVoters, weight: 2, whole: true},
-		{scenario: pausedMinority, weight: 1, whole: true},
+	if !hasKnownQuorum(v) {
+		return nil
 	}
+	parts := []candidate{{scenario: pausedMinority, weight: 8, whole: true}}
 	if c.supports(withClocks(v), "clock") {
-		parts = append(parts, candidate{scenario: slowMinority, weight: 1, whole: true})
+		parts = append(parts, candidate{scenario: slowMinority, weight: 8, whole: true})
 	}
 	return parts
 }

@@ -30,12 +30,12 @@ func TestALeaderIsKeptInOfficeWithAMinorityOfAnySize(t *testing.T) {
 }
 
 func TestASlowClockNeedsAdjustableClocks(t *testing.T) {
-	v := ledByN1(3)
+	v := promising(3)
 	v.Can = capability.Missing(v.Can, []capability.Name{capability.NodeClock}) // as in a run with leases
-	require.Len(t, rivalCandidates(builtIn(), v), 2)
+	require.Len(t, rivalCandidates(builtIn(), v), 1)
 
 	v.Speed = 5
-	require.Len(t, rivalCandidates(builtIn(), v), 3)
+	require.Len(t, rivalCandidates(builtIn(), v), 2)
 	require.Equal(t, "clock", perform(t, slowMinority, 1, v, true)[0].Family)
 }
 

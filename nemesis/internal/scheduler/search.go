@@ -9,31 +9,28 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// search opens most runs with the scenarios that put two leaders in office, and gives the rest to one focus. Each
-// scenario or overlap takes seconds, so a run that alternated would finish few.
+// search gives each run to one focus. Each scenario or overlap takes seconds, so a run that alternated would finish few.
 type search struct {
 	Catalogue
-	opening bool
-	opened  time.Duration // when the opening began, after the failover time had been measured
-	chosen  *adaptive     // set by the first call
+	chosen *adaptive // set by the first call
 	// deadline is the time at which even an unfinished play is cut off.
 	deadline time.Duration
 	// writes is the number of acknowledged writes, and quietSince the time since which there was neither one nor a fault.
 	writes     uint64
 	quietSince time.Duration
 	faulty     bool // the last view had a fault
-	// leftAlone says that the cluster seems stuck, and keepsLeader that the rest of the run has only mishaps.
+	// leftAlone says that the cluster seems stuck, and keepsLeader that the run has only mishaps.
 	leftAlone, keepsLeader bool
 }
 
-// A focus is what a run of a search does after its opening.
+// A focus is what a run of a search does.
 type focus int
 
 const (
 	onOverlaps focus = iota
 	onMishaps        // until the end, so that the final checks also find what the leader has left undone
 	onRareScenarios
-	onEverything // all scenarios, between random episodes
+	onDefault // the scenarios of a default run and those with rival leaders, between random episodes
 )
 
 // Turns is the length of the rotation. It is prime, so that a focus does not keep meeting the same cluster size, or
@@ -41,30 +38,19 @@ const (
 const Turns = 7
 
 // rotation has the focus of a run, by the remainder of its seed. That lets a search give each focus its share of a few
-// runs, and whatever repeats a seed repeats its focus. Overlaps need only one turn, because stalls hold goroutines in
-// all turns. A rare scenario takes about six seconds, so it takes three turns to play each once.
+// runs, and whatever repeats a seed repeats its focus. Overlaps need only one turn, because they also get most runs of
+// a single member. A rare scenario takes about six seconds, so it takes three turns to play each once.
 var rotation = [Turns]focus{
-	onOverlaps, onMishaps, onRareScenarios, onEverything, onRareScenarios, onMishaps, onRareScenarios,
+	onOverlaps, onDefault, onRareScenarios, onMishaps, onRareScenarios, onDefault, onRareScenarios,
 }
-
-// openingShare is the share of a run that its opening takes.
-const openingShare = 0.1
 
 func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
 	if s.chosen == nil {
-		s.open(r, v)
+		s.deadline = (v.Elapsed + v.Left) * 3 / 2
+		s.chosen = &adaptive{Catalogue: s.Catalogue, inner: s.pursue(r, v)}
 	}
 	if s.leftAlone = s.stuck(v); s.leftAlone {
 		return fault.Move{Wait: time.Second, Until: []fault.Trigger{acknowledged}}
-	}
-
-	if !s.measured(v) {
-		s.opened = v.Elapsed
-	}
-	past := (v.Elapsed - s.opened).Seconds() / (v.Elapsed + v.Left).Seconds()
-	if s.opening && past >= openingShare && s.chosen.inner.betweenPlays() {
-		s.opening = false
-		s.chosen.inner = s.pursue(r, v)
 	}
 	return s.chosen.Next(r, v)
 }
@@ -84,27 +70,9 @@ func (s *search) allowsStalls(v fault.View) bool {
 	return s.measured(v) && !s.leftAlone
 }
 
-// isScripted reports whether the run plays only scenarios. A fault of another's choosing would spoil their few plays.
-func (s *search) isScripted() bool {
-	w, ok := s.chosen.inner.(*watch)
-	return ok && w.onlyRare
-}
-
 // measured reports whether the unit of time is known, or its measurement has been given up.
 func (s *search) measured(v fault.View) bool {
 	return s.chosen != nil && (!v.Adapt || v.Timing != nil || s.chosen.failover.done)
-}
-
-// open begins the run.
-func (s *search) open(r *rand.Rand, v fault.View) {
-	s.chosen = &adaptive{Catalogue: s.Catalogue}
-	s.deadline = (v.Elapsed + v.Left) * 3 / 2
-	s.opening = hasKnownQuorum(v) && rotation[v.Seed%Turns] != onRareScenarios // those need the whole run
-	if s.opening {
-		s.chosen.inner = only(s.Catalogue, r, v, rivalCandidates(s.Catalogue, v))
-	} else {
-		s.chosen.inner = s.pursue(r, v)
-	}
 }
 
 // hasKnownQuorum reports whether the cluster has a leader, can be probed, and can lose a member.
@@ -113,7 +81,7 @@ func hasKnownQuorum(v fault.View) bool {
 }
 
 // pursue returns the scheduler for the run's focus. Overlaps replace mishaps that the cluster does not allow, and the
-// rare scenarios of a single member. Anything else that it does not allow is replaced by all scenarios.
+// rare scenarios of a single member. Anything else that it does not allow is replaced by the default scenarios.
 func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	focus := rotation[v.Seed%Turns]
 	if focus == onMishaps && hasKnownQuorum(v) {

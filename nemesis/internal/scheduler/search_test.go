@@ -14,7 +14,7 @@ import (
 // seedFor returns a seed that gives a focus.
 func seedFor(f focus) uint64 { return uint64(slices.Index(rotation[:], f)) }
 
-// focusOf returns what the scheduler of a run does after its opening.
+// focusOf returns what the scheduler of a run does.
 func focusOf(v fault.View) focus {
 	s := &search{Catalogue: builtIn()}
 	w, ok := s.pursue(rand.New(rand.NewPCG(v.Seed, 1)), v).(*watch)
@@ -26,7 +26,7 @@ func focusOf(v fault.View) focus {
 	case w.onlyRare:
 		return onRareScenarios
 	}
-	return onEverything
+	return onDefault
 }
 
 func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
@@ -39,11 +39,11 @@ func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
 		view fault.View
 		want map[focus]int
 	}{
-		"probed":           {probed, map[focus]int{onOverlaps: 1, onMishaps: 2, onRareScenarios: 3, onEverything: 1}},
-		"not probed":       {searchView(3), map[focus]int{onOverlaps: 3, onRareScenarios: 3, onEverything: 1}},
-		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 1, onMishaps: 2, onRareScenarios: 3, onEverything: 1}},
-		"one member":       {searchView(1), map[focus]int{onOverlaps: 6, onEverything: 1}},
-		"no capabilities":  {fault.View{Nodes: probed.Nodes}, map[focus]int{onEverything: 7}},
+		"probed":           {probed, map[focus]int{onOverlaps: 1, onMishaps: 1, onRareScenarios: 3, onDefault: 2}},
+		"not probed":       {searchView(3), map[focus]int{onOverlaps: 2, onRareScenarios: 3, onDefault: 2}},
+		"unknown timeouts": {targetFile, map[focus]int{onOverlaps: 1, onMishaps: 1, onRareScenarios: 3, onDefault: 2}},
+		"one member":       {searchView(1), map[focus]int{onOverlaps: 5, onDefault: 2}},
+		"no capabilities":  {fault.View{Nodes: probed.Nodes}, map[focus]int{onDefault: 7}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for first := range uint64(10) {
@@ -72,9 +72,7 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 				}
 				v.Seed = round*Turns + uint64(turn)
 				r := rand.New(rand.NewPCG(v.Seed, 1))
-				s := &search{Catalogue: builtIn()}
-				s.open(r, v)
-				w := s.chosen.inner.(*watch)
+				w := (&search{Catalogue: builtIn()}).pursue(r, v).(*watch)
 				for range len(rare)/3 + 2 {
 					w.nextScenario(r, v).spent += time.Hour
 				}

@@ -26,8 +26,6 @@ type stalls struct {
 	spent time.Duration
 	// armed has the time at which each member last got a stall.
 	armed map[string]time.Duration
-	// beside may be nil. The search waits until it is over.
-	beside *besideStall
 	// probe is a move of the search that waits until no stall is left, because a stall would void its result.
 	probe *fault.Move
 }
@@ -36,9 +34,7 @@ const (
 	// stalledShare is the share of a run after which only the rarest blocks get stalls, and twice that ends them for a
 	// while. Checkers excuse more during a fault, so a run that always had one would miss other bugs.
 	stalledShare = 0.25
-	// besideOneIn is how many stalls there are for each with another fault, in the runs that allow one.
-	besideOneIn = 2
-	// longestStall ends a stall even if the fault beside it is not over, which may be waiting for the goroutine.
+	// longestStall limits a stall in a cluster with long election timeouts.
 	longestStall = 3 * time.Second
 	// rearmInterval keeps a member that cannot be stalled from being asked all the time.
 	rearmInterval = 100 * time.Millisecond
@@ -75,14 +71,7 @@ func (s *stalls) Next(r *rand.Rand, v fault.View) fault.Move {
 		return fault.Move{Start: f}
 	}
 
-	m, over := fault.Move{}, true
-	if s.beside != nil {
-		m, over = s.beside.next(r, timed)
-	}
-	if over {
-		s.beside = nil
-		m = s.searchMove(r, v, own)
-	}
+	m := s.searchMove(r, v, own)
 	m.Wait = min(m.Wait, next-v.Elapsed)
 	return m
 }
@@ -101,76 +90,15 @@ func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []i
 			length = min(max(length, minHold), longestStall)
 			s.ends[f.ID] = f.Since + length
 			s.spent += length
-			s.planBeside(r, v, f)
 		}
-		switch end := s.ends[f.ID]; {
-		case end > v.Elapsed:
+		if end := s.ends[f.ID]; end > v.Elapsed {
 			next = min(next, end)
-		case !s.beside.holds(f.ID) || v.Elapsed >= f.Since+longestStall:
+		} else {
 			due = append(due, f.ID)
 		}
 	}
 	return due, next
 }
-
-// planBeside sometimes plans to change the world of a stalled goroutine before it resumes: its member crashes or
-// installs a snapshot, or the leader is deposed.
-func (s *stalls) planBeside(r *rand.Rand, v fault.View, stall fault.Active) {
-	// An overlap must not be kept waiting: its goroutine would resume before a crash that is meant to come first.
-	busy := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing || f.Fault.Family == "freeze" })
-	if s.beside != nil || s.probe != nil || s.inner.isScripted() || busy || r.IntN(besideOneIn) > 0 {
-		return
-	}
-	p := &play{
-		Catalogue: s.inner.withExplicit(), roles: roles{subject: stall.Fault.Nodes},
-		faults: map[faultKey][]int{}, background: map[faultKey]bool{},
-	}
-	risky := len(v.Standing) > 0 && slices.Contains(v.Avoid, target.RepeatedTransfers)
-	follows := !slices.Contains(v.Leaders, stall.Fault.Nodes[0])
-	switch canDepose := len(v.Leaders) > 0 && len(v.Nodes) >= minNodes; {
-	case !canDepose || r.IntN(4) == 0:
-		p.steps = []step{sleep(r, 0.05, 0.4), begin(crash, subject), awaitEffect}
-	case follows && trimsLog(v) && r.IntN(3) == 0:
-		p.steps = slices.Concat([]step{recast}, trim(subject)(r), catchUp(subject)(r))
-	case p.supports(v, "move-leader") && !risky && r.IntN(3) > 0:
-		// If the member leads again, its goroutine resumes in the same role, but in another term.
-		p.steps = append([]step{recast, transfer(peer), awaitHandOver}, maybe(r, recast, transfer(subject), awaitHandOver)...)
-	case p.observable(v, isolation(v, v.Leaders[0])):
-		p.steps = []step{recast, begin(isolate, leader), awaitSuccessor(patience / 2)}
-	default:
-		return
-	}
-	p.steps = append(p.steps, surface(), healAll)
-	s.beside = &besideStall{play: p, stall: stall.ID}
-	for _, f := range v.Standing {
-		s.beside.foreign = append(s.beside.foreign, f.ID)
-	}
-}
-
-// besideAim stands for the target selector of a fault beside a stall. In a reproducer, that fault waits for the stall.
-const besideAim = "beside-stall"
-
-// A besideStall is the play of other faults while a stall lasts.
-type besideStall struct {
-	*play
-	stall int
-	// foreign are the faults of the search, which the play must not heal.
-	foreign []int
-}
-
-func (b *besideStall) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
-	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
-		return slices.Contains(b.foreign, f.ID)
-	})
-	m, over = b.play.next(r, v)
-	if m.Start != nil {
-		m.Start.Aim = besideAim
-	}
-	return m, over
-}
-
-// holds reports whether a stall must go on. It ends before the faults are healed, because those may wait for it.
-func (b *besideStall) holds(stall int) bool { return b != nil && b.stall == stall && len(b.steps) > 1 }
 
 // arm returns a stall for a member in which none waits, or nil.
 func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Fault {

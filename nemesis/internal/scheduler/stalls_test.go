@@ -18,15 +18,13 @@ import (
 type stalledRun struct {
 	stalls, probes int
 	lastStall      map[string]time.Duration // by member
-	lastBeside     time.Duration
-	stalled        time.Duration // the time during which any member was stalled
-	beside         map[string]bool
+	stalled        time.Duration            // the time during which any member was stalled
 }
 
 // runWithStalls plays a search in a cluster whose faults take effect at once, except that a stall needs catchAfter.
 func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalledRun {
 	const length = 2 * time.Minute
-	run := stalledRun{lastStall: map[string]time.Duration{}, beside: map[string]bool{}}
+	run := stalledRun{lastStall: map[string]time.Duration{}}
 	s, r := Search(builtIn()).(*stalls), rand.New(rand.NewPCG(v.Seed, 1))
 	v.MajorityServes = true
 	v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}}
@@ -47,13 +45,7 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 			run.probes++
 			require.False(t, slices.ContainsFunc(v.Standing, isStall), "a stall would void the probe")
 		}
-		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
-			healed := slices.Contains(m.Heal, f.ID)
-			if healed && s.beside != nil {
-				require.NotContains(t, s.beside.foreign, f.ID, "it belongs to a scenario")
-			}
-			return healed
-		})
+		v.Standing = afterHealing(v, m.Heal).Standing
 		if m.Start != nil {
 			f := fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed}
 			if isStall(f) {
@@ -61,12 +53,6 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 				f.Since = 0
 				armed[id] = v.Elapsed
 				require.Equal(t, len(v.Avoid) > 0, strings.Contains(string(m.Start.Deeds[0].With), `"outside":"raft"`))
-			} else if s.beside != nil {
-				run.beside[m.Start.Family] = true
-				run.lastBeside = v.Elapsed
-				if m.Start.Family == "move-leader" && len(v.Avoid) > 0 {
-					require.Empty(t, s.beside.foreign, "the receiver may be unable to answer")
-				}
 			}
 			v.Standing = append(v.Standing, f)
 		}
@@ -81,7 +67,7 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 
 func TestStallsGoAlongWithASearch(t *testing.T) {
 	v := searchView(3)
-	v.Seed = seedFor(onEverything)
+	v.Seed = seedFor(onDefault)
 	run := runWithStalls(t, v, 200*time.Millisecond)
 	require.Greater(t, run.stalls, 20)
 	require.Greater(t, run.probes, 3)
@@ -91,32 +77,12 @@ func TestStallsGoAlongWithASearch(t *testing.T) {
 		stalled := runWithStalls(t, other, 200*time.Millisecond).stalled
 		require.Less(t, stalled.Minutes()/2, 2.2*stalledShare, "about half of the run is free of them")
 	}
-	require.True(t, run.beside["kill"] || run.beside["power"], "%v", run.beside)
-	require.True(t, run.beside["partition"] || run.beside["move-leader"], "%v", run.beside)
 
 	idle := runWithStalls(t, v, time.Hour)
 	require.Greater(t, idle.probes, 3, "stalls that wait are withdrawn for a probe")
 
-	v.Avoid = []string{target.StalledGoroutines, target.RepeatedTransfers}
+	v.Avoid = []string{target.StalledGoroutines}
 	require.Positive(t, runWithStalls(t, v, 200*time.Millisecond).stalls)
-}
-
-func TestStallsAddNoFaultToRareScenarios(t *testing.T) {
-	v := searchView(3)
-	v.Seed = seedFor(onRareScenarios)
-	run := runWithStalls(t, v, 200*time.Millisecond)
-	require.Greater(t, run.stalls, 20)
-	require.Empty(t, run.beside)
-}
-
-func TestAStalledFollowerFallsBehindIfItsLogIsTrimmed(t *testing.T) {
-	for logKept, want := range map[uint64]bool{0: false, 100: true} {
-		v := searchView(3)
-		v.LogKept = logKept
-		v.Seed = seedFor(onEverything)
-		run := runWithStalls(t, v, 200*time.Millisecond)
-		require.Equal(t, want, run.beside["large-entry"], "%v", run.beside)
-	}
 }
 
 func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {
@@ -124,7 +90,6 @@ func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {
 	v.Seed = seedFor(onMishaps)
 	run := runWithStalls(t, v, 200*time.Millisecond)
 	require.Positive(t, run.stalls)
-	require.Less(t, run.lastStall["n1"], time.Minute)
-	require.Less(t, run.lastBeside, time.Minute)
+	require.NotContains(t, run.lastStall, "n1")
 	require.Greater(t, run.lastStall["n2"], time.Minute, "a follower is stalled among mishaps too")
 }

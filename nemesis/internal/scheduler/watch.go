@@ -13,8 +13,8 @@ import (
 // the swarm reaches unforeseen ones.
 type watch struct {
 	swarm      *swarm
-	search     bool // the scenarios include those that pay only over many runs
-	onlyRare   bool // there are no others, and no episodes
+	search     bool // it is a part of a search
+	onlyRare   bool // it has only scenarios that pay over many runs, and no episodes
 	sawLeader  bool
 	candidates []candidate
 	required   requiredFailovers
@@ -129,11 +129,11 @@ func (w *watch) playable(c candidate, v fault.View) bool {
 // more often than long ones. It returns nil if none is playable.
 func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	if w.candidates == nil {
-		if w.search {
+		if w.onlyRare {
 			w.candidates = rareCandidates(w.swarm.Catalogue, v)
 		}
-		if !w.onlyRare || len(w.candidates) == 0 {
-			w.candidates = append(w.commonCandidates(v), w.candidates...)
+		if len(w.candidates) == 0 {
+			w.candidates = w.commonCandidates(v)
 		}
 		shuffle(r, v, w.candidates)
 		if w.onlyRare {
@@ -160,11 +160,11 @@ func shuffle(r *rand.Rand, v fault.View, all []candidate) {
 func (w *watch) commonCandidates(v fault.View) []candidate {
 	parts := append(candidates(w.swarm.Catalogue, v), serverCandidates(w.swarm.Catalogue, v)...)
 	parts = append(parts, restoredCandidates(w.swarm.Catalogue, v)...)
-	if !w.search {
-		parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
-		parts = append(parts, keptLeaderCandidates(w.swarm.Catalogue, v)...)
+	if w.search { // its other runs have mishaps and split votes
+		return append(parts, rivalCandidates(w.swarm.Catalogue, v)...)
 	}
-	return parts
+	parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
+	return append(parts, keptLeaderCandidates(w.swarm.Catalogue, v)...)
 }
 
 // rareCandidates returns the scenarios that pay only over the many runs of a search.

@@ -111,7 +111,7 @@ func TestSomeRunsOfASearchPlayOnlyRareScenarios(t *testing.T) {
 
 	rare := len(rareCandidates(builtIn(), v))
 	require.Equal(t, rare, scenarios(onRareScenarios))
-	require.Greater(t, scenarios(onEverything), rare)
+	require.Len(t, (&watch{swarm: newSwarm(builtIn()), search: true}).commonCandidates(v), scenarios(onDefault))
 }
 
 func TestAServiceWithItsOwnTransportIsOftenCrashed(t *testing.T) {
