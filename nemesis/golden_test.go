@@ -81,6 +81,13 @@ func TestPinnedSeeds(t *testing.T) {
 		pin("full "+name, 1, simulate(t, spec, 1, clusters[1].view, 2*time.Minute))
 	}
 	pin("full metadata", 1, simulate(t, "power:metadata,failpoint-power:torn-metadata", 1, clusters[1].view, 2*time.Minute))
+	searched := clusters[1].view
+	searched.Can = append(slices.Clip(all), capability.LinkTap, capability.RaftMessages)
+	searched.MajorityServes = true
+	searched.Functions = map[string][]string{"defragment": {"defrag"}, "election": {"campaign"}}
+	for searched.Seed = range uint64(SearchTurns) {
+		pin("full search", searched.Seed, simulate(t, "search", searched.Seed, searched, 30*time.Second))
+	}
 	const golden = "testdata/seeds.txt"
 	if *update {
 		require.NoError(t, os.WriteFile(golden, []byte(got.String()), 0o644))
@@ -127,6 +134,9 @@ func simulate(t *testing.T, spec string, seed uint64, v fault.View, length time.
 			v.Statuses[n] = history.Status{Term: term, Applied: world.Uint64N(1500)}
 		}
 		v.Events = map[fault.Trigger]uint64{{Event: fault.WriteAcknowledged}: uint64(len(moves))}
+		if spec == "search" {
+			v.Left = length - v.Elapsed
+		}
 		m := next(r, v)
 		moves = append(moves, m)
 		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })

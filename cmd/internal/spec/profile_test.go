@@ -72,7 +72,7 @@ func TestSearchExtendsSwarm(t *testing.T) {
 		}
 		require.Equal(t, base, more)
 	}
-	require.InDeltaMapValues(t, map[string]int{"1": 125, "3": 437, "4": 88, "5": 306, "7": 44}, sizes, 40)
+	require.InDeltaMapValues(t, map[string]int{"1": 125, "3": 437, "4": 88, "5": 350}, sizes, 40)
 }
 
 // The servers get the randomized limits, and the recorded flags give them the same settings again.
