@@ -78,6 +78,7 @@ api: ## rewrites the listings of the compatibility gate; review the diff
 	$(GO) test ./cmd/internal/compat ./cmd/cli -run 'Listing$$' -compat.update
 
 docs: ## rewrites the generated pages, figures and golden files
+	$(GO) test ./nemesis/internal/scheduler -run Reference -update
 	$(GO) test ./cmd/cli -run 'GeneratedTables|Golden' -update
 	$(GO) test ./checkers/internal/excuse ./checkers/liveness ./cmd/internal/fieldref ./cmd/internal/figures -update
 

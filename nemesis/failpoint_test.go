@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // A failpoint fault targets only running nodes, and varies its failpoints.
@@ -23,10 +24,10 @@ func TestFailpointFaults(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	seen := make(map[string]bool)
 	for range 100 {
-		f := failpoints.New("", selector.All).Next(r, v)
+		f := Default()["failpoint"].New("", selector.All).Next(r, v)
 		require.Equal(t, []string{"n2"}, f.Nodes)
 		seen[string(f.Deeds[0].With)] = true
-		_, err := failpoints.Deeds[f.Deeds[0].Kind].Takes(f.Deeds[0])
+		_, err := Default().Deeds()[f.Deeds[0].Kind].Takes(f.Deeds[0])
 		require.NoError(t, err)
 		require.NotEqual(t, errorVariant, f.Shape)
 		require.NotContains(t, string(f.Deeds[0].With), "during", "this target has no operations")
@@ -87,7 +88,7 @@ func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster.Cluster) {
 		done := make(chan error)
 		go func() {
-			done <- crashAt(t.Context(), c.NewInjection(), []string{"n2"}, pointSettings{For: fault.Duration(time.Second)})
+			done <- trap.NewChooser(trap.Guide{}).CrashAt(t.Context(), c.NewInjection(), []string{"n2"}, trap.StopSettings{For: fault.Duration(time.Second)})
 		}()
 		synctest.Wait()
 		require.NoError(t, c.NewInjection().Hold(t.Context(), killed, "n2"))
@@ -100,4 +101,36 @@ func TestAStallDeclaresThatItHoldsAGoroutine(t *testing.T) {
 	impact, err := Default().Deeds()[action.Kind].Takes(action)
 	require.NoError(t, err)
 	require.Equal(t, fault.Impact{Held: true}, impact)
+}
+
+func TestHalfOfRandomTrapsWaitForAnAppliedEntry(t *testing.T) {
+	r, applying := aRand(), 0
+	for range 900 {
+		if randomPoint(r, fault.View{}, crashVariant, "").Applying {
+			applying++
+		}
+	}
+	require.InDelta(t, 450, applying, 50)
+}
+
+func TestMostCrashesOfAServiceWaitForASync(t *testing.T) {
+	for name, c := range map[string]struct {
+		view    fault.View
+		variant string
+		want    int
+	}{
+		"a service":         {fault.View{Adapt: true}, crashVariant, 750},
+		"a stall":           {fault.View{Adapt: true}, stallVariant, 0},
+		"a built-in server": {fault.View{}, crashVariant, 0},
+	} {
+		r := aRand()
+		syncs := 0
+		for range 1000 {
+			if s := randomPoint(r, c.view, c.variant, ""); s.Syncs {
+				require.False(t, s.Applying, name)
+				syncs++
+			}
+		}
+		require.InDelta(t, c.want, syncs, float64(c.want)/10, name)
+	}
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // A Family is one kind of fault, such as "partition", with its variants.
@@ -85,7 +86,7 @@ func Default() Families {
 		"reset":           reset,
 		"refuse":          refuse,
 		"backlog":         backlog,
-		"freeze":          newFreeze(nil),
+		"freeze":          newFreeze(trap.Guide{}),
 		"large-entry":     largeEntry,
 		"large-state":     largeState,
 		"kill":            kill,
@@ -96,8 +97,8 @@ func Default() Families {
 		"slow-disk":       slowDisk,
 		"disk-error":      diskError,
 		"clock":           clockSkew,
-		"failpoint":       failpoints,
-		"failpoint-power": failpointPower,
+		"failpoint":       newFailpoints(trap.Guide{}),
+		"failpoint-power": newFailpointPower(trap.Guide{}),
 		"unplug":          unplug,
 		"loss":            loss,
 		"delay":           delay,

@@ -10,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 var kill = nodeFamily("kill", Family{
@@ -21,11 +22,7 @@ var kill = nodeFamily("kill", Family{
 }, nil)
 
 // killed is the state of a node without a process.
-var killed = node.State{
-	Name: "killed", Ends: true,
-	Enter: func(ctx context.Context, n node.Node) error { return n.Kill(ctx) },
-	Leave: func(ctx context.Context, n node.Node) error { return n.Start(ctx) },
-}
+var killed = trap.Killed
 
 var restart = nodeFamily("restart", Family{
 	About:    "stop nodes gracefully with SIGTERM and restart them",

@@ -1,15 +1,9 @@
 package nemesis
 
 import (
-	"encoding/json"
-	"iter"
-	"maps"
-	"slices"
-	"time"
-
-	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // Tried counts the overlaps of operations that the scheduler "search" has made: by the operation in which it held a
@@ -21,15 +15,8 @@ import (
 // counts the errors at a failpoint after which the server exited.
 type Tried map[string]map[string]map[string]int
 
-// Continue returns families with which the scheduler "search" prefers what earlier runs have tried least. The counts
-// should come from [Tried.RecordInside].
-func (all Families) Continue(tried Tried) Families {
-	continued := maps.Clone(all)
-	if _, ok := all["freeze"]; ok {
-		continued["freeze"] = newFreeze(tried)
-	}
-	return continued
-}
+// These stored keys stand in the place of a second operation.
+const attemptsKey, inVainKey, fatalKey = "*", "", "!"
 
 // Operations returns the names of the operations that can be held, and of those that can be caused meanwhile.
 func (Tried) Operations() (held, meanwhile []string) { return scheduler.Operations() }
@@ -37,110 +24,67 @@ func (Tried) Operations() (held, meanwhile []string) { return scheduler.Operatio
 // Record adds the overlaps of a recorded run, whether or not their goroutine was inside its operation. It leaves out
 // one that the end of the load cut short, because its second operation may not have taken place.
 func (t Tried) Record(h *history.History) {
-	for hold := range holdsOf(h) {
-		if hold.finished {
-			t.add(hold.freezeSettings, hold.caught)
-		}
+	counts := trap.Counts{}.Clone()
+	for a := range trap.AttemptsOf(h) {
+		counts.Add(a)
 	}
+	t.add(trap.Counts{Meetings: counts.Meetings})
 }
 
 // RecordInside is like [Tried.Record], but a hold counts as a catch only if its evidence says that it was inside its
 // operation. It also adds the failpoints that operations were seen to pass.
 func (t Tried) RecordInside(h *history.History) {
-	for hold := range holdsOf(h) {
-		for operation, points := range hold.evidence.Passes {
-			for _, point := range points {
-				t.counts(operation, point)
-			}
+	counts := trap.Counts{}.Clone()
+	for a := range trap.AttemptsOf(h) {
+		if a.Evidence.Inside == "" {
+			a.Point = trap.Nowhere
 		}
-		if hold.evidence.Inside == "" {
-			hold.caught = ""
-		}
-		if hold.finished {
-			t.addInside(hold.freezeSettings, hold.caught, hold.evidence.Missed)
-		}
-		if hold.fatal && hold.caught != "" {
-			t.counts(hold.During, hold.caught)[fatalKey]++
-		}
+		counts.Add(a)
 	}
+	t.add(counts)
 }
 
-const fatalKey = "!"
-
-// A recordedHold is an attempt to hold a goroutine in an operation.
-type recordedHold struct {
-	freezeSettings
-	evidence insideEvidence
-	caught   string // the failpoint, or ""
-	finished bool   // the run went on after it
-	fatal    bool   // the goroutine got an error, and its process exited
+// bySite returns the tables of some counts that have a stored key.
+func bySite(c trap.Counts) map[string]map[trap.Site]int {
+	return map[string]map[trap.Site]int{attemptsKey: c.Attempts, inVainKey: c.InVain, fatalKey: c.Fatal}
 }
 
-// exitWait is how long a process may take to exit after an error.
-const exitWait = time.Second
-
-func holdsOf(h *history.History) iter.Seq[recordedHold] {
-	return func(yield func(recordedHold) bool) {
-		faults := h.Notes().Faults
-		for _, f := range faults {
-			var what fault.Fault
-			if json.Unmarshal(f.FaultEvent.Fault, &what) != nil || len(what.Deeds) != 1 || what.Deeds[0].Kind != "freeze" {
-				continue
-			}
-			s, err := fault.Settings[freezeSettings](what.Deeds[0])
-			if err != nil || s.During == "" || len(what.Deeds[0].Nodes) != 1 {
-				continue
-			}
-			hold := recordedHold{freezeSettings: s, finished: faults[len(faults)-1].Began >= f.Healing}
-			var caught map[string][]string
-			_ = json.Unmarshal(f.Pinned[0]["caught"], &caught) // it is missing if nothing was caught
-			_ = json.Unmarshal(f.Evidence, &hold.evidence)     // without evidence, the hold is not credited
-			hold.caught = append(caught[what.Deeds[0].Nodes[0]], "")[0]
-			hold.fatal = s.getsError() && slices.ContainsFunc(h.Notes().Exits, func(e history.Said[history.Exit]) bool {
-				return e.Node == what.Deeds[0].Nodes[0] && e.At >= f.Began && e.At-exitWait <= f.Healing
-			})
-			if !yield(hold) {
-				return
+// add adds counts under their stored keys.
+func (t Tried) add(c trap.Counts) {
+	for m, n := range c.Meetings {
+		t.at(m.Operation, m.Point)[m.Then] += n
+	}
+	for key, table := range bySite(c) {
+		for site, n := range table {
+			if stored := t.at(site.Operation, site.Point); n > 0 {
+				stored[key] += n
 			}
 		}
 	}
 }
 
-// add counts one attempt.
-func (t Tried) add(s freezeSettings, point string) {
-	for _, then := range s.Then {
-		t.counts(s.During, point)[then]++
+// counts is the reverse of add.
+func (t Tried) counts() trap.Counts {
+	c := trap.Counts{}.Clone()
+	tables := bySite(c)
+	for operation, points := range t {
+		for point, stored := range points {
+			site := trap.Site{Operation: operation, Point: point}
+			c.Attempts[site] = stored[attemptsKey]
+			for key, n := range stored {
+				if table, ok := tables[key]; ok {
+					table[site] = n
+				} else {
+					c.Meetings[trap.Meeting{Site: site, Then: key}] = n
+				}
+			}
+		}
 	}
+	return c
 }
 
-// addInside counts one attempt, and the failpoints at which it has waited in vain.
-func (t Tried) addInside(s freezeSettings, caught string, missed []string) {
-	t.add(s, caught)
-	t.counts(s.During, caught)[scheduler.Any]++
-	if caught != "" {
-		t.counts(scheduler.Base(s.During), caught)
-	}
-	for _, point := range missed {
-		t.counts(s.During, point)[""]++
-	}
-}
-
-// effort returns how much was spent on a failpoint of an operation. A meeting with the same second operation counts
-// more than one with others, and so does a wait in vain.
-func (t Tried) effort(s freezeSettings, point string) float64 {
-	counts := t[s.During][point]
-	effort := counts[scheduler.Any] + 2*counts[""]
-	if len(s.Then) > 0 {
-		effort += 2 * counts[s.Then[len(s.Then)-1]]
-	}
-	if s.getsError() { // a server that gives up there has no handler to test
-		effort += 10 * counts[fatalKey]
-	}
-	return float64(effort)
-}
-
-// counts returns the counts of a failpoint in an operation, and creates them if necessary.
-func (t Tried) counts(during, point string) map[string]int {
+// at returns the counts of a failpoint in an operation, and creates them if necessary.
+func (t Tried) at(during, point string) map[string]int {
 	if t[during] == nil {
 		t[during] = map[string]map[string]int{}
 	}
@@ -155,7 +99,7 @@ func (t Tried) counts(during, point string) map[string]int {
 func (t Tried) Merge(other Tried) {
 	for during, points := range other {
 		for point, counts := range points {
-			own := t.counts(during, point)
+			own := t.at(during, point)
 			for then, n := range counts {
 				own[then] = max(n, own[then])
 			}
@@ -173,10 +117,4 @@ func (t Tried) Rename(newNames map[string]string) {
 			}
 		}
 	}
-}
-
-func (t Tried) clone() Tried {
-	c := Tried{}
-	c.Merge(t)
-	return c
 }

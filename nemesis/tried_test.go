@@ -10,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // overlapped returns the history of a run with three holds: one caught a goroutine, one caught none, and the run ended
@@ -52,16 +53,15 @@ func TestOnlyAHoldInsideItsOperationIsCredited(t *testing.T) {
 	tried.RecordInside(overlapped(t, `,"inside":"compact","missed":["q"],"passes":{"alarm":["r"]}`))
 	once := map[string]int{"election": 1, "crash": 1, "*": 1}
 	require.Equal(t, Tried{"compact": {"p": once, "": once, "q": {"": 1}}, "alarm": {"r": {}}}, tried)
-	require.Equal(t, tried, tried.clone())
 }
 
 func TestAScheduleRecordsTheFailpointThatWasCaught(t *testing.T) {
 	s, err := fault.ScheduleOf(overlapped(t, ""))
 	require.NoError(t, err)
 	require.NoError(t, s.Check(Default().Deeds(), fault.Layout{Nodes: []string{"n1"}}, time.Minute))
-	settings, err := fault.Settings[freezeSettings](s.Faults[0].Fault.Deeds[0])
+	settings, err := fault.Settings[trap.FreezeSettings](s.Faults[0].Fault.Deeds[0])
 	require.NoError(t, err)
-	require.Equal(t, freezeSettings{
+	require.Equal(t, trap.FreezeSettings{
 		Goroutines: 1, During: "compact", Then: []string{"election", "crash"}, Caught: map[string][]string{"n1": {"p"}},
 	}, settings)
 }
@@ -71,4 +71,39 @@ func TestTriedMergesWithoutCountingThePastTwice(t *testing.T) {
 	a.Merge(b)
 	a.Merge(b)
 	require.Equal(t, Tried{"compact": {"p": {"crash": 3, "alarm": 1}, "q": {"crash": 1}}}, a)
+}
+
+func TestTriedFollowsRenamedFailpoints(t *testing.T) {
+	tried := Tried{"compact": {"wal.Save.1": {"crash": 2}, "beforeSave": {"crash": 1}}}
+	tried.Rename(map[string]string{"wal.Save.1": "wal.Save~mu.Lock"})
+	require.Equal(t, Tried{"compact": {"wal.Save~mu.Lock": {"crash": 2}, "beforeSave": {"crash": 1}}}, tried)
+}
+
+func TestStoredCountsSurviveTheirTypedForm(t *testing.T) {
+	stored := Tried{
+		"compact": {"p": {"crash": 3, "*": 4, "": 2, "!": 1}, "": {"alarm": 5, "*": 5}},
+		"alarm":   {"r": {}},
+	}
+	counts := stored.counts()
+	site := trap.Site{Operation: "compact", Point: "p"}
+	require.Equal(t, []int{3, 4, 2, 1}, []int{
+		counts.Meetings[trap.Meeting{Site: site, Then: "crash"}], counts.Attempts[site], counts.InVain[site], counts.Fatal[site],
+	})
+
+	again := Tried{}
+	again.add(counts)
+	require.Equal(t, stored, again)
+}
+
+func TestEachGuideKeepsTheOthers(t *testing.T) {
+	all := Default()
+	all["failpoint-power"] = Family{About: "the user's own"}
+	tried, passes := Tried{"compact": {"p": {"*": 1}}}, map[string]uint64{"b": 1}
+	guided := all.Prefer([]string{"p"}).StallAtRare(passes, nil).Continue(tried)
+
+	want := trap.Guide{Counts: tried.counts(), Passes: passes, ChangedPoints: []string{"p"}}
+	require.Equal(t, &want, guided["freeze"].hints.Guide)
+	require.Equal(t, &want, guided["failpoint"].hints.Guide)
+	require.Nil(t, guided["failpoint-power"].Deeds)
+	require.Zero(t, *all["freeze"].hints.Guide, "the original stays")
 }

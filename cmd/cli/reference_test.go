@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"go/ast"
@@ -8,7 +9,6 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -201,8 +201,10 @@ func faultsPage(t *testing.T, m *markdown, a app) {
 		[]string{code("a=HOLD/REST/TRIGGER"), "the same, but each fault waits for an event, such as `leader-elected`"},
 	))
 	m.text("## Scenarios")
-	m.text("[The default nemesis](runs.md#the-default-run) and a search choose the scenarios that suit the run.")
-	scenarioTable(t, m)
+	m.text("[The default nemesis](runs.md#the-default-run) and a search choose the scenarios that suit the run.\n" +
+		"Each run of a search has [one kind](searches.md#what-a-search-tries). The scenarios of a run share its time by their\n" +
+		"weights. Restarts and blackouts weigh more for etcd, and for a Go service whose messages sunder cannot read.")
+	m.text("%s", bytes.TrimSpace(storedBytes(t, root, "nemesis/internal/scheduler/testdata/scenarios.md")))
 }
 
 // declarationsOf returns the declarations of a file of the repository, with their comments.
@@ -210,35 +212,6 @@ func declarationsOf(t *testing.T, path string) []ast.Decl {
 	file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, path), nil, parser.ParseComments)
 	require.NoError(t, err)
 	return file.Decls
-}
-
-// scenarioTable describes each scenario with the comment of its function.
-func scenarioTable(t *testing.T, m *markdown) {
-	const dir = "nemesis/internal/scheduler/"
-	var source []byte
-	comments := map[string]string{}
-	for _, file := range []string{"scenario.go", "servers.go", "probe.go", "watch.go", "peer.go", "rivals.go", "mishaps.go", "restored.go"} {
-		source = append(source, storedBytes(t, root, dir+file)...)
-		for _, d := range declarationsOf(t, dir+file) {
-			if f, ok := d.(*ast.FuncDecl); ok {
-				comments[f.Name.Name] = strings.TrimSpace(strings.TrimPrefix(f.Doc.Text(), f.Name.Name))
-			}
-		}
-	}
-	var rows [][]string
-	listed := map[string]bool{}
-	capital := regexp.MustCompile(`[A-Z]`)
-	for _, candidate := range regexp.MustCompile(`(?:\{scenario:|\tadd\(.*,) (\w\w+)`).FindAllStringSubmatch(string(source), -1) {
-		name := candidate[1]
-		if listed[name] {
-			continue
-		}
-		listed[name] = true
-		require.NotEmpty(t, comments[name], name)
-		rows = append(rows, []string{strings.ToLower(capital.ReplaceAllString(name, " $0")), "It " + comments[name]})
-	}
-	require.NotEmpty(t, rows)
-	m.table([]string{"scenario", "what the nemesis does"}, rows)
 }
 
 func workloadsPage(t *testing.T, m *markdown, a app) {

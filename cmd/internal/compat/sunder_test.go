@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -38,10 +39,13 @@ var notPromised = []string{
 	"targets/bully", "targets/consul", "targets/etcd", "targets/nats", "targets/paxos", "targets/redis", "targets/zookeeper",
 }
 
+// moved gives released keys the top-level directory that has them now.
+var moved = strings.NewReplacer("json cmd: block waited", "json nemesis: block waited")
+
 func TestFormatsListing(t *testing.T) {
 	formats, err := Formats(os.DirFS(gate.Root), func(path string) bool { return slices.Contains(notPromised, path) })
 	require.NoError(t, err)
 	require.NoError(t, gate.Check(FormatsFile, formats, func(released, current string) ([]string, error) {
-		return MissingFormats(released, current), nil
+		return MissingFormats(moved.Replace(released), current), nil
 	}))
 }

@@ -3,12 +3,12 @@ package reproducer
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports/story"
 )
 
@@ -67,10 +67,14 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 	}
 	var steps []step
 	byIndex := map[int]history.Fault{}
+	repeatable := map[int][]fault.Fault{}
 	for _, planned := range recorded.Faults {
 		if f := byStart[load.From+time.Duration(planned.At)]; f.Began <= violation {
 			byIndex[f.Index] = f
-			steps = append(steps, step{Scheduled: planned, id: f.Index}.aheadOfBlock())
+			faults, lead := nemesis.Repeatable(*planned.Fault)
+			repeatable[f.Index] = faults
+			planned.At -= min(fault.Duration(lead), planned.At)
+			steps = append(steps, step{Scheduled: planned, id: f.Index})
 		}
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.At, b.At) })
@@ -90,7 +94,10 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 		if f.Healed != history.Never {
 			s.overhead = f.InForce - f.Began + f.Healed - f.Healing
 		}
-		r.steps = append(r.steps, s.atFailpoints()...)
+		for _, one := range repeatable[s.id] {
+			s.Fault = &one
+			r.steps = append(r.steps, s)
+		}
 		previous = f.Began
 		healed = max(healed, min(f.Healed, violation))
 	}
@@ -153,68 +160,6 @@ func eventBefore(
 		}
 	}
 	return nil
-}
-
-// aheadOfBlock returns a stall that begins to wait at its block a little before the recorded goroutine came. A history
-// has only the moment of the catch, and the next goroutine may come earlier. Other steps stay as they are.
-func (s step) aheadOfBlock() step {
-	const mostAhead = fault.Duration(500 * time.Millisecond)
-	var stall struct {
-		Block  string         `json:"block"`
-		Waited fault.Duration `json:"waited,omitempty"`
-	}
-	f := *s.Fault
-	if len(f.Deeds) > 1 || json.Unmarshal(f.Deeds[0].With, &stall) != nil || stall.Block == "" {
-		return s
-	}
-	s.At -= min(stall.Waited, mostAhead, s.At)
-	stall.Waited = 0
-	f.Deeds = []fault.Action{{Kind: f.Deeds[0].Kind, Nodes: f.Deeds[0].Nodes, With: encode(stall)}}
-	s.Fault = &f
-	return s
-}
-
-// atFailpoints returns steps that act at the failpoints which this one has hit, and at no other. A recorded fault only
-// prefers them, so it would act elsewhere, and prove nothing, in a server whose code has moved.
-func (s step) atFailpoints() (all []step) {
-	action := s.Fault.Deeds[0]
-	settings, _ := fault.Settings[map[string]json.RawMessage](action) // without settings, it has no failpoint
-	hit := settings["caught"]
-	if hit == nil || len(s.Fault.Deeds) > 1 {
-		return []step{s}
-	}
-	for _, choice := range []string{"caught", "draw", "prefer", "rare", "applying", "outside"} {
-		delete(settings, choice)
-	}
-	add := func(nodes []string) {
-		f := *s.Fault
-		f.Nodes = nodes
-		f.Deeds = []fault.Action{{Kind: action.Kind, Nodes: nodes, With: encode(settings)}}
-		one := s
-		one.Fault = &f
-		all = append(all, one)
-	}
-
-	var stopped map[string]string
-	if json.Unmarshal(hit, &stopped) == nil && len(stopped) > 0 {
-		settings["point"] = encode(stopped[slices.Min(slices.Collect(maps.Keys(stopped)))])
-		add(action.Nodes)
-		return all
-	}
-
-	var held map[string][]string
-	_ = json.Unmarshal(hit, &held) // a step that held nothing is left out
-	settings["goroutines"] = encode(1)
-	if settings["during"] == nil {
-		settings["during"] = encode("load")
-	}
-	for _, node := range slices.Sorted(maps.Keys(held)) {
-		for _, point := range held[node] {
-			settings["caught"] = encode(map[string][]string{node: {point}})
-			add([]string{node})
-		}
-	}
-	return all
 }
 
 // encode returns the JSON of a value that has only strings, numbers and valid JSON.

@@ -142,7 +142,7 @@ func TestStepsKeepTheirFailpoints(t *testing.T) {
 		`"deed":"freeze","nodes":["n2"],"with":{"goroutines":2,"draw":5,"caught":{"n2":["a.G.1","a.H.2"]}}`)
 
 	const held = `{at: 1.2s, for: 100ms, leader: n4, fault: {family: freeze, deeds: [{deed: freeze, nodes: [n2], ` +
-		`with: {caught: {n2: [%s]}, during: load, goroutines: 1}}]}}`
+		`with: {goroutines: 1, during: load, caught: {n2: [%s]}}}]}}`
 	require.Equal(t, []string{
 		"every: 1.4s", "at 1s failpoint:crash:a.F.1:20ms n1 for 100ms while n4 leads",
 		fmt.Sprintf(held, "a.G.1"), fmt.Sprintf(held, "a.H.2"),

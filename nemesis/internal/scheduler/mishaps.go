@@ -14,35 +14,11 @@ import (
 // leaves it in office: it hits a follower, a link or a single operation. The probe that follows waits until the leader
 // has finished what was begun.
 
-// mishaps returns the mishaps that suit a cluster.
-func mishaps(c Catalogue, v fault.View) (parts []candidate) {
-	add := func(possible bool, weight float64, s scenario) {
-		if possible {
-			parts = append(parts, candidate{scenario: s, weight: weight, whole: true})
-		}
-	}
-	add(true, 4, interruptedFollower)
-	add(true, 3, maintenance)
-	add(trimsLog(v), 8, interruptedSnapshot)
-	add(c.supports(v, "move-leader"), 4, failedHandOvers)
-	add(len(c.singleErrors(v)) > 0, 2, singleError)
-	add(c.supports(v, "hold-connection"), 2, stalledCommits)
-	add(c.supports(v, "replace"), 4, interruptedReplacement)
-	return parts
-}
-
-// keptLeaderCandidates returns the short form for a default run, if the members can be probed.
-func keptLeaderCandidates(c Catalogue, v fault.View) []candidate {
-	if !v.MajorityServes {
-		return nil
-	}
-	return []candidate{{scenario: keptLeader(mishaps(c, v)), weight: 10, whole: true}}
-}
-
 // keptLeader plays four mishaps under one leader, and probes the members after each.
-func keptLeader(all []candidate) scenario {
+func keptLeader(c Catalogue, v fault.View) scenario {
 	const rounds = 4
 	return func(r *rand.Rand) (steps []step) {
+		all := candidates(c, v, onMishaps)
 		for _, m := range random.Shuffled(r, all)[:min(rounds, len(all))] {
 			steps = slices.Concat(steps, []step{awaitLeader}, m.scenario(r), []step{surface(), healAll, probe})
 		}

@@ -25,9 +25,9 @@ func TestMishapsLeaveTheLeaderInOffice(t *testing.T) {
 	for n := minNodes; n <= 7; n++ {
 		v := searchView(n)
 		v.MajorityServes = true
-		all := mishaps(c, v)
-		require.Len(t, all, 7)
-		for _, m := range append(all, keptLeaderCandidates(builtIn(), v)...) {
+		all := candidates(c, v, onMishaps)
+		require.NotEmpty(t, all)
+		for _, m := range append(all, candidate{row: row{scenario: keptLeader(builtIn(), v)}}) {
 			for seed := range uint64(20) {
 				faults := performInSearch(t, m.scenario, seed, v)
 				require.NotEmpty(t, faults)
@@ -57,9 +57,7 @@ func TestRepeatedTransfersCanBeAvoided(t *testing.T) {
 }
 
 func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
-	require.Empty(t, keptLeaderCandidates(builtIn(), ledByN1(3)), "only a probe would show their harm")
-
-	_, probes := performProbing(t, keptLeaderCandidates(builtIn(), promising(3))[0].scenario, 1, promising(3), false)
+	_, probes := performProbing(t, keptLeader(builtIn(), promising(3)), 1, promising(3), false)
 	require.GreaterOrEqual(t, len(probes), 4)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // The roles of an overlap.
@@ -58,24 +59,12 @@ type operation struct {
 	onlyFirst, onlySecond bool
 }
 
-// Load is the name of the operation that stands for serving calls. Unlike the others, it is held in busy code.
-const Load = "load"
-
-// LongestDelay bounds the delay of any operation.
-const LongestDelay = 6 * time.Second
-
-// LongestHold ends a hold that is not healed by then. The heal of another fault may wait for the goroutine, and the end
-// of a run waits for such heals before it heals anything else.
-const LongestHold = 12 * time.Second
-
 // The operations that an overlap treats specially.
 const (
 	crashName   = "crash"
 	receiveName = "receive-snapshot"
 	returnName  = "return-leadership"
-	// ErrorName fails the next disk call or connection of the subject, and failName the failpoint at which it is held.
-	ErrorName = "error"
-	failName  = "failpoint-error"
+	failName    = "failpoint-error" // unlike [trap.Error], it fails the failpoint at which the subject is held
 )
 
 var crashing = operation{
@@ -83,14 +72,14 @@ var crashing = operation{
 }
 
 var operations = withImpairedPeers([]operation{
-	{name: Load, family: "freeze", cause: fixed(), writes: true, onlyFirst: true},
+	{name: trap.Load, family: "freeze", cause: fixed(), writes: true, onlyFirst: true},
 	{name: "apply", topic: storage, family: "freeze", cause: fixed(), writes: true, onlyFirst: true},
 	{name: "compact", topic: storage, family: "compact", cause: requested(compact, subject), quick: true},
 	{name: "defragment", topic: storage, family: "defragment", cause: requested(defragment, subject), quick: true},
 	{name: "save-snapshot", topic: storage, family: "snapshot", cause: requested(checkpoint, subject), quick: true},
 	{
 		name: "take-snapshot", topic: storage, family: "freeze", needs: trimsLog, writes: true, onlyFirst: true,
-		cause: fixed(), delay: func(fault.View) time.Duration { return LongestDelay / 2 },
+		cause: fixed(), delay: func(fault.View) time.Duration { return trap.MaxDelay / 2 },
 	},
 	{
 		name: receiveName, topic: storage, family: "partition", needs: trimsLog, writes: true, peers: true, role: follower,
@@ -135,7 +124,7 @@ var operations = withImpairedPeers([]operation{
 	{name: "alarm", family: "quota", peers: true, cause: cycle(alarm, peer)},
 	{
 		name: "expire-leases", topic: leadership, family: "idle", role: leader, slowness: 2,
-		needs: func(v fault.View) bool { return v.Lease > 0 && v.Lease*3/2 <= LongestDelay },
+		needs: func(v fault.View) bool { return v.Lease > 0 && v.Lease*3/2 <= trap.MaxDelay },
 		delay: func(v fault.View) time.Duration { return v.Lease * 3 / 2 },
 		cause: func(r *rand.Rand) []step {
 			return []step{launch(idle, subject), outlastLease(r), release(idle, subject)}
@@ -143,7 +132,7 @@ var operations = withImpairedPeers([]operation{
 	},
 	{
 		name: "leave", family: "remove", peers: true, cause: requested(remove, subject), ends: true, slowness: 5,
-		delay: func(fault.View) time.Duration { return LongestDelay }, // a cluster may refuse it after a recent failure
+		delay: func(fault.View) time.Duration { return trap.MaxDelay }, // a cluster may refuse it after a recent failure
 	},
 	{name: "shut-down", family: "restart", cause: requested(shutDown, subject), ends: true},
 	{
@@ -152,7 +141,7 @@ var operations = withImpairedPeers([]operation{
 		needs: func(v fault.View) bool { return !slices.Contains(v.Avoid, target.SlowStart) },
 	},
 	{
-		name: ErrorName, family: "disk-error", onlySecond: true, resumes: true,
+		name: trap.Error, family: "disk-error", onlySecond: true, resumes: true,
 		cause: fixed(launch(oneError, subject), awaitArmed, release(holdInside, subject), awaitFewCalls),
 	},
 	{
@@ -167,7 +156,7 @@ var operations = withImpairedPeers([]operation{
 // their variants with an impaired peer.
 func Operations() (first, second []string) {
 	for _, o := range operations {
-		if o.name != Base(o.name) {
+		if o.name != trap.Base(o.name) {
 			continue
 		}
 		if !o.onlySecond {
@@ -263,7 +252,7 @@ func awaitInstalledPatiently(p *play, _ *rand.Rand, v fault.View) (fault.Move, b
 }
 
 // awaitTrimmed waits until the cluster has applied more entries than it keeps in its log, but no longer than
-// [LongestDelay]. Unlike awaitBehind, it needs no status of the nodes that lag, which may be held.
+// [trap.MaxDelay]. Unlike awaitBehind, it needs no status of the nodes that lag, which may be held.
 func awaitTrimmed(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	highest := func(v fault.View) (applied uint64) {
 		for _, s := range v.Statuses {
@@ -277,7 +266,7 @@ func awaitTrimmed(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	}
 	applied := highest(v) > highest(*p.began)+behind
 	written := v.Events[acknowledged] - p.began.Events[acknowledged] // not every status has an index
-	hopeless := written == 0 && p.left(v, patience/2) <= 0 || v.Elapsed >= p.began.Elapsed+LongestDelay
+	hopeless := written == 0 && p.left(v, patience/2) <= 0 || v.Elapsed >= p.began.Elapsed+trap.MaxDelay
 	return fault.Move{Wait: pollInterval / 3}, applied || written > behind || hopeless
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // An overlap is the plan of one meeting of operations.
@@ -31,11 +32,11 @@ func (o *overlaps) plan(r *rand.Rand) overlap {
 	l := overlap{
 		first:     first,
 		then:      append(o.fillers(r, first, second), second),
-		words:     strings.ToLower(strings.Join(o.functions[Base(first.name)], "|")),
+		words:     strings.ToLower(strings.Join(o.functions[trap.Base(first.name)], "|")),
 		mustCrash: o.mustCrash(r, first, second),
 		quiet:     r.IntN(8) == 0 || first.topic == storage && r.IntN(3) == 0,
 	}
-	if second.name == ErrorName && r.IntN(2) == 0 { // otherwise the load may use up the error
+	if second.name == trap.Error && r.IntN(2) == 0 { // otherwise the load may use up the error
 		l.quiet = true
 	}
 	l.outside = o.careful && !l.mustCrash
@@ -171,16 +172,9 @@ const raftPackage = "raft"
 
 // hold sets the trap. Its fault stays in the background, and takes effect when it has caught a goroutine.
 func (l overlap) hold(r *rand.Rand) step {
-	settings := struct {
-		Goroutines int            `json:"goroutines"`
-		Draw       uint32         `json:"draw"`
-		During     string         `json:"during"`
-		Inside     string         `json:"inside,omitempty"`
-		Then       []string       `json:"then"`
-		Delay      fault.Duration `json:"delay,omitempty"`
-		Outside    string         `json:"outside,omitempty"`
-		Fail       bool           `json:"fail,omitempty"`
-	}{Goroutines: 1, Draw: r.Uint32(), During: l.first.name, Inside: l.words, Fail: l.last().name == failName}
+	settings := trap.FreezeSettings{
+		Goroutines: 1, Draw: uint64(r.Uint32()), During: l.first.name, Inside: l.words, Fail: l.last().name == failName,
+	}
 	if l.outside {
 		settings.Outside = raftPackage
 	}
@@ -190,7 +184,7 @@ func (l overlap) hold(r *rand.Rand) step {
 	settings.Then = slices.Compact(settings.Then)
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		if l.first.delay != nil {
-			settings.Delay = fault.Duration(min(l.first.delay(v), LongestDelay))
+			settings.Delay = fault.Duration(min(l.first.delay(v), trap.MaxDelay))
 		}
 		if l.mustCrash && v.Left < time.Duration(settings.Delay)+2*crashTime { // the end of the run would release it
 			return fault.Move{}, true
@@ -199,8 +193,8 @@ func (l overlap) hold(r *rand.Rand) step {
 		key, nodes := faultKey{holdInside, subject}, p.roles[subject]
 		p.starting, p.background[key] = &key, true
 		return fault.Move{Start: &fault.Fault{
-			Family: "freeze", Shape: Base(l.first.name), Aim: subject, Nodes: nodes,
-			Deeds: []fault.Action{{Kind: "freeze", Nodes: nodes, With: with}},
+			Family: "freeze", Shape: trap.Base(l.first.name), Aim: subject, Nodes: nodes,
+			Deeds: []fault.Action{{Kind: trap.FreezeAction, Nodes: nodes, With: with}},
 		}}, true
 	}
 }
@@ -216,8 +210,8 @@ func awaitArmed(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 func untilCaught(s step) step {
 	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		m, done := s(p, r, v)
-		trap, ok := p.inBackground(holdInside, subject)
-		return m, done || ok && !trap.Changing && m.Wait > minHold && !changing(v)
+		held, ok := p.inBackground(holdInside, subject)
+		return m, done || ok && !held.Changing && m.Wait > minHold && !changing(v)
 	}
 }
 
@@ -228,11 +222,11 @@ const crashTime = 2 * time.Second
 // election timeouts, the goroutine would otherwise resume before a crash that is meant to come first.
 func whileHeld(s step) step {
 	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-		trap, held := p.inBackground(holdInside, subject)
-		if !held {
+		held, ok := p.inBackground(holdInside, subject)
+		if !ok {
 			return s(p, r, v)
 		}
-		left := min(trap.Since+LongestHold-v.Elapsed, v.Left) - crashTime
+		left := min(held.Since+trap.LongestHold-v.Elapsed, v.Left) - crashTime
 		if left <= 0 {
 			return fault.Move{}, true
 		}
@@ -245,11 +239,11 @@ func whileHeld(s step) step {
 // ifCaught waits for the trap, and continues with the steps only if it has caught a goroutine.
 func ifCaught(steps []step) step {
 	return func(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
-		trap, ok := p.inBackground(holdInside, subject)
-		if ok && trap.Changing {
+		held, ok := p.inBackground(holdInside, subject)
+		if ok && held.Changing {
 			return fault.Move{Wait: pollInterval}, false
 		}
-		if ok && !trap.Unconfirmed {
+		if ok && !held.Unconfirmed {
 			p.steps = slices.Insert(p.steps, 1, steps...)
 		}
 		return fault.Move{}, true

@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // ableView returns the view of a cluster that has every operation.
@@ -57,7 +58,7 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 		require.Less(t, v.Elapsed, 100*max(time.Second, electionTimeout(v)), "it ends")
 		for _, f := range v.Standing {
 			if isTrap(f) && !f.Changing && slices.Contains(v.Up, e.subject) && e.Outside == "" {
-				require.Less(t, v.Elapsed, f.Since+LongestHold)
+				require.Less(t, v.Elapsed, f.Since+trap.LongestHold)
 			}
 			if slices.Contains(m.Heal, f.ID) {
 				require.False(t, f.Changing, "such a heal would be ignored")
@@ -65,17 +66,17 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 			}
 		}
 		v.Standing = afterHealing(v, m.Heal).Standing
-		trap := slices.IndexFunc(v.Standing, isTrap)
+		held := slices.IndexFunc(v.Standing, isTrap)
 		if f := m.Start; f != nil {
 			require.NoError(t, c.Actions.Check(*f, v.Nodes))
 			if f.Family == "freeze" {
 				require.NoError(t, json.Unmarshal(f.Deeds[0].With, &e))
 				e.subject = f.Nodes[0]
 			}
-			if trap >= 0 && !v.Standing[trap].Changing {
+			if held >= 0 && !v.Standing[held].Changing {
 				e.held = append(e.held, f.Deeds...)
 			}
-			blocks := f.Family == "freeze" || trap >= 0 && c.onlyOperations(f) && f.Nodes[0] == e.subject
+			blocks := f.Family == "freeze" || held >= 0 && c.onlyOperations(f) && f.Nodes[0] == e.subject
 			v.Standing, id = append(v.Standing, fault.Active{ID: id, Fault: *f, Since: v.Elapsed, Changing: blocks}), id+1
 		}
 		v.Elapsed += min(m.Wait, 50*time.Millisecond)
@@ -119,8 +120,8 @@ func TestEveryPairOfOperationsCanMeet(t *testing.T) {
 			o := *all
 			o.firsts, o.seconds = []operation{first}, []operation{second}
 			e := enact(t, o.scenario, seed, ableView(3+int(seed%3)), true)
-			require.Equal(t, "do|"+Base(first.name), e.Inside)
-			if kind := kinds[second.name]; kind != "" && !first.ends && first.name == Base(first.name) {
+			require.Equal(t, "do|"+trap.Base(first.name), e.Inside)
+			if kind := kinds[second.name]; kind != "" && !first.ends && first.name == trap.Base(first.name) {
 				// Otherwise the simulated subject or leader may be down.
 				require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
 					return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
@@ -131,16 +132,18 @@ func TestEveryPairOfOperationsCanMeet(t *testing.T) {
 }
 
 func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
-	c, tried := builtIn(), map[string]map[string]map[string]int{}
+	c, tried := builtIn(), map[trap.Meeting]int{}
+	meeting := func(first, second string) trap.Meeting {
+		return trap.Meeting{Site: trap.Site{Operation: first, Point: "point"}, Then: second}
+	}
 	for _, first := range operations {
-		tried[first.name] = map[string]map[string]int{"point": {}}
 		for _, second := range operations {
-			tried[first.name]["point"][second.name] = 1000
+			tried[meeting(first.name, second.name)] = 1000
 		}
 	}
-	tried["defragment"]["point"]["election"] = 3
+	tried[meeting("defragment", "election")] = 3
 	freeze := c.Families["freeze"]
-	freeze.Tried = tried
+	freeze.Guide = &trap.Guide{Counts: trap.Counts{Meetings: tried}}
 	c.Families["freeze"] = freeze
 	e := enact(t, overlapsOf(t, c, ableView(3)), 1, ableView(3), true)
 	require.Equal(t, []string{"defragment", "election"}, []string{e.During, e.Then[len(e.Then)-1]})
@@ -209,8 +212,8 @@ func TestOverlapsOfASingleMember(t *testing.T) {
 	}
 	require.ElementsMatch(t,
 		[]string{
-			Load, "apply", "compact", "defragment", "save-snapshot", "take-snapshot", "expire-leases", "shut-down", "start",
-			ErrorName, failName, crashName,
+			trap.Load, "apply", "compact", "defragment", "save-snapshot", "take-snapshot", "expire-leases", "shut-down", "start",
+			trap.Error, failName, crashName,
 		},
 		slices.Collect(maps.Keys(met)))
 }

@@ -4,11 +4,11 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // overlaps makes two operations meet on one member: it holds a goroutine in the middle of the first, and causes the
@@ -22,9 +22,6 @@ type overlaps struct {
 	// careful says that a goroutine must not resume if it was held in the Raft library.
 	careful bool
 }
-
-// Any stands for all second operations in the counts of earlier runs.
-const Any = "*"
 
 // knowledge is what earlier overlaps have shown of an operation.
 type knowledge struct {
@@ -54,33 +51,33 @@ func newOverlaps(c Catalogue, v fault.View) *overlaps {
 			o.seconds = append(o.seconds, op)
 		}
 	}
-	for first, points := range c.Families["freeze"].Tried {
-		o.remember(first, points)
+	if guide := c.Families["freeze"].Guide; guide != nil {
+		o.remember(guide.Counts)
 	}
 	return o
 }
 
-// remember takes what earlier runs have tried with a first operation; see nemesis.Tried.
-func (o *overlaps) remember(first string, points map[string]map[string]int) {
-	k := o.known[Base(first)]
-	for point, counts := range points {
-		for second, n := range counts {
-			o.tried[[2]string{first, second}] += n
-		}
-		if point == "" {
-			k.misses += counts[Any]
-			continue
-		}
-		k.catches += counts[Any]
-		if first != Base(first) { // the variant with a healthy peer has all failpoints
-			continue
-		}
-		k.points++
-		if strings.HasPrefix(point, raftPackage+".") {
-			k.inLibrary++
-		}
+// remember takes the attempts of earlier runs.
+func (o *overlaps) remember(counts trap.Counts) {
+	for m, n := range counts.Meetings {
+		o.tried[[2]string{m.Operation, m.Then}] += n
 	}
-	o.known[Base(first)] = k
+	for site, attempts := range counts.Attempts {
+		k := o.known[trap.Base(site.Operation)]
+		if site.Point == trap.Nowhere {
+			k.misses += attempts
+		} else {
+			k.catches += attempts
+		}
+		hasHealthyPeer := site.Operation == trap.Base(site.Operation) // that variant has all failpoints
+		if site.Point != trap.Nowhere && hasHealthyPeer {
+			k.points++
+			if trap.InPackage(site.Point, raftPackage) {
+				k.inLibrary++
+			}
+		}
+		o.known[trap.Base(site.Operation)] = k
+	}
 }
 
 // next returns the pair that was tried least, relative to its weight.
@@ -108,8 +105,8 @@ func (o *overlaps) possible(first, second operation) bool {
 	if first.ends && (second.ends || second.writes || second.resumes) {
 		return false
 	}
-	twoImpaired := first.name != Base(first.name) && second.name != Base(second.name)
-	if second.name == failName && (first.topic != storage || len(o.functions[Base(first.name)]) == 0) {
+	twoImpaired := first.name != trap.Base(first.name) && second.name != trap.Base(second.name)
+	if second.name == failName && (first.topic != storage || len(o.functions[trap.Base(first.name)]) == 0) {
 		return false
 	}
 	mustResume := first.ends || second.resumes || second.ends && second.name != crashName
@@ -119,7 +116,7 @@ func (o *overlaps) possible(first, second operation) bool {
 
 // onlyInLibrary reports whether a careful overlap cannot hold an operation and let it resume.
 func (o *overlaps) onlyInLibrary(op operation) bool {
-	k := o.known[Base(op.name)]
+	k := o.known[trap.Base(op.name)]
 	return o.careful && k.misses > 0 && k.points > 0 && k.inLibrary == k.points
 }
 
@@ -137,7 +134,7 @@ func (o *overlaps) weight(first, second operation) float64 {
 		weight *= crashWeight / 2
 	case first.topic == storage && second.name == receiveName: // it replaces all that the held goroutine works on
 		weight *= 12
-	case first.topic == storage && second.name == ErrorName:
+	case first.topic == storage && second.name == trap.Error:
 		weight *= 4
 	case first.topic == leadership && second.topic == leadership:
 		weight *= 5
@@ -146,7 +143,7 @@ func (o *overlaps) weight(first, second operation) float64 {
 	}
 	for _, op := range []operation{first, second} {
 		weight /= 1 + op.slowness
-		if op.name != Base(op.name) {
+		if op.name != trap.Base(op.name) {
 			weight /= 2
 		}
 	}
@@ -156,8 +153,8 @@ func (o *overlaps) weight(first, second operation) float64 {
 // yield rates a first operation by the number of places at which it can be held, and by how often that has worked.
 func (o *overlaps) yield(first operation) float64 {
 	const fewestPoints, mostPoints = 10, 30 // or the load, which passes hundreds, would take all the time
-	k := o.known[Base(first.name)]
-	if len(o.functions[Base(first.name)]) == 0 { // its holds are guesses
+	k := o.known[trap.Base(first.name)]
+	if len(o.functions[trap.Base(first.name)]) == 0 { // its holds are guesses
 		return fewestPoints
 	}
 	if k.catches+k.misses == 0 {
@@ -190,12 +187,12 @@ func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
 
 // mustCrash decides whether a careful overlap ends with a crash. Otherwise it holds a goroutine outside the library.
 func (o *overlaps) mustCrash(r *rand.Rand, first, second operation) bool {
-	switch k := o.known[Base(first.name)]; {
+	switch k := o.known[trap.Base(first.name)]; {
 	case !o.careful || first.ends || second.resumes:
 		return false
 	case second.ends: // a shutdown lets the goroutine resume
 		return second.name == crashName
-	case len(o.functions[Base(first.name)]) == 0:
+	case len(o.functions[trap.Base(first.name)]) == 0:
 		return r.IntN(2) == 0
 	case o.onlyInLibrary(first):
 		return true

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -14,12 +13,6 @@ import (
 
 // An operation that involves a second member rarely fails while that peer is healthy, so its handling of failures never
 // runs. This file gives it a peer that is stalled or cut off.
-
-// Base returns the name of an operation without the state of its peer.
-func Base(name string) string {
-	base, _, _ := strings.Cut(name, "/")
-	return base
-}
 
 // withImpairedPeers adds the variants of the operations that have a peer.
 func withImpairedPeers(healthy []operation) (all []operation) {

@@ -158,27 +158,6 @@ func unevenTerms(r *rand.Rand) []step {
 	return append(steps, heal(refuse, pivot), keepMinority(false))
 }
 
-// majorityCandidates returns the scenarios that make it hard for a bare majority to elect a leader. A search gives them
-// more time, because its other runs have found the common bugs.
-func majorityCandidates(c Catalogue, v fault.View, search bool) (parts []candidate) {
-	if !v.MajorityServes {
-		return nil
-	}
-	weight := 2.0
-	split := candidate{scenario: splitVote, weight: weight, whole: true}
-	if search {
-		weight = 8
-		split = candidate{scenario: slowSplitVote, weight: weight, whole: true}
-	}
-	if c.supports(v, "hold") {
-		parts = append(parts, split)
-	}
-	if search && c.supports(v, "kill") && c.supports(v, "delay") {
-		parts = append(parts, candidate{scenario: unevenTerms, weight: weight, whole: true})
-	}
-	return parts
-}
-
 // holdAmong returns the fault that holds all links among nodes, or nil if there are none.
 func holdAmong(nodes []string) *fault.Fault {
 	var links []node.Link

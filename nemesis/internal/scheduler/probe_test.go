@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,7 +15,7 @@ func promising(n int) fault.View {
 }
 
 func TestEveryScenarioEndsWithAProbeOfAll(t *testing.T) {
-	for _, c := range candidates(Catalogue{}, promising(3)) {
+	for _, c := range candidates(Catalogue{}, ledByN1(3), defaultRun) {
 		_, probes := performProbing(t, c.scenario, 1, promising(3), true)
 		require.Equal(t, promising(3).Nodes, probes[len(probes)-1])
 		_, probes = performProbing(t, c.scenario, 1, ledByN1(3), true)
@@ -26,9 +25,9 @@ func TestEveryScenarioEndsWithAProbeOfAll(t *testing.T) {
 
 func TestAScenarioThatIsCutShortProbesAMajority(t *testing.T) {
 	for n := minNodes; n <= 7; n++ {
-		all := slices.Concat(candidates(Catalogue{}, promising(n)), serverCandidates(builtIn(), promising(n)))
+		all := candidates(builtIn(), tappedView(n), defaultRun)
 		sizes := map[int]int{}
-		for _, c := range append(all, candidate{scenario: splitVote}) {
+		for _, c := range append(all, candidate{row: row{scenario: splitVote}}) {
 			for seed := range uint64(10) {
 				_, probes := performProbing(t, cutShort(c.scenario), seed, promising(n), seed%4 > 0)
 				sizes[len(probes[0])]++
@@ -47,14 +46,11 @@ func TestAnOverdueElectionIsNotCuredByAHeal(t *testing.T) {
 }
 
 func TestHardElectionsLeaveABareMajority(t *testing.T) {
-	all := majorityCandidates(builtIn(), promising(5), true)
-	require.Len(t, all, 2)
-	for _, c := range all {
+	for _, s := range []scenario{slowSplitVote, unevenTerms} {
 		for seed := range uint64(10) {
-			_, probes := performProbing(t, c.scenario, seed, promising(5), true)
+			_, probes := performProbing(t, s, seed, promising(5), true)
 			require.Len(t, probes[0], 3)
 			require.NotContains(t, probes[0], "n1")
 		}
 	}
-	require.Empty(t, majorityCandidates(builtIn(), tappedView(5), true), "the target makes no promise")
 }

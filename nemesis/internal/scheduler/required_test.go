@@ -141,7 +141,7 @@ func TestEverySeedReplacesAMemberOfAService(t *testing.T) {
 
 func TestOnlyDefaultRunsOfAServiceMustReplaceAMember(t *testing.T) {
 	for name, change := range map[string]func(*watch, *fault.View){
-		"a search":          func(w *watch, _ *fault.View) { w.search = true },
+		"a search":          func(w *watch, _ *fault.View) { w.focus = onDefault },
 		"a built-in server": func(_ *watch, v *fault.View) { v.Adapt = false },
 		"two members":       func(_ *watch, v *fault.View) { v.Nodes = v.Nodes[:2] },
 		"no such requests": func(_ *watch, v *fault.View) {

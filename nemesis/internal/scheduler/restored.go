@@ -10,21 +10,8 @@ import (
 
 // The states of a target file's members cannot be compared. A mistake in taking or restoring a snapshot then shows only
 // in a member's answers, and many members answer from their own state only while they lead.
-
-// restoredCandidates returns the scenarios that let such a member lead, before it restarts again and while the keys
-// that it has restored are still read.
-func restoredCandidates(c Catalogue, v fault.View) (parts []candidate) {
-	if !v.Adapt {
-		return nil
-	}
-	if trimsLog(v) {
-		parts = append(parts, candidate{scenario: installedSnapshot, weight: 6})
-	}
-	if c.supports(v, "kill") && (trimsLog(v) || c.supports(v, "snapshot")) {
-		parts = append(parts, candidate{scenario: reloadedSnapshot, weight: 4})
-	}
-	return parts
-}
+// The scenarios in this file let such a member lead, before it restarts again and while the keys that it has restored
+// are still read.
 
 // installedSnapshot keeps a running follower away until it needs a snapshot, which replaces a state that is not empty
 // (Raft §7).

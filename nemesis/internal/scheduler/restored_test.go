@@ -17,9 +17,7 @@ import (
 func TestARestoredMemberLeads(t *testing.T) {
 	v := searchView(3)
 	v.LogKept = 100
-	require.Empty(t, restoredCandidates(builtIn(), v), "the states of built-in servers are compared")
 	v.Adapt = true
-	require.Len(t, restoredCandidates(builtIn(), v), 2)
 	withoutTransfers := v
 	withoutTransfers.Can = capability.Missing(v.Can, []capability.Name{capability.MoveLeader})
 
@@ -61,6 +59,6 @@ func TestASearchOfATargetFileMeasuresItsFailoverFirst(t *testing.T) {
 	v.Standing = nil
 	at(9 * time.Second)
 	at(10 * time.Second)
-	require.True(t, slices.ContainsFunc(s.chosen.inner.(*watch).candidates, func(c candidate) bool { return c.whole }))
+	require.True(t, slices.ContainsFunc(s.chosen.inner.(*watch).candidates, func(c candidate) bool { return c.is(whole) }))
 	require.Equal(t, 666*time.Millisecond, s.chosen.timing(v).Election.Truncate(time.Millisecond))
 }

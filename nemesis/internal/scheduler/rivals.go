@@ -16,18 +16,6 @@ import (
 // short, and this file has the scenarios that prolong it. Clients rush to the new leader and then to the old one, which
 // may answer a comparison or a deletion from its own state, because there the call would change nothing.
 
-// rivalCandidates returns those of them that a default run lacks.
-func rivalCandidates(c Catalogue, v fault.View) []candidate {
-	if !hasKnownQuorum(v) {
-		return nil
-	}
-	parts := []candidate{{scenario: pausedMinority, weight: 8, whole: true}}
-	if c.supports(withClocks(v), "clock") {
-		parts = append(parts, candidate{scenario: slowMinority, weight: 8, whole: true})
-	}
-	return parts
-}
-
 // pausedMinority replaces a leader while it is paused with some of its followers. It then still leads, and they still
 // answer it, unless it reads the time instead of counting ticks (Ongaro's thesis 6.2, 6.4).
 func pausedMinority(r *rand.Rand) []step {

@@ -32,10 +32,10 @@ func TestALeaderIsKeptInOfficeWithAMinorityOfAnySize(t *testing.T) {
 func TestASlowClockNeedsAdjustableClocks(t *testing.T) {
 	v := promising(3)
 	v.Can = capability.Missing(v.Can, []capability.Name{capability.NodeClock}) // as in a run with leases
-	require.Len(t, rivalCandidates(builtIn(), v), 1)
+	require.NotContains(t, played(v, onDefault), "slowMinority")
 
 	v.Speed = 5
-	require.Len(t, rivalCandidates(builtIn(), v), 2)
+	require.Contains(t, played(v, onDefault), "slowMinority")
 	require.Equal(t, "clock", perform(t, slowMinority, 1, v, true)[0].Family)
 }
 

@@ -3,10 +3,7 @@ package scheduler
 import (
 	"math/rand/v2"
 	"slices"
-	"time"
 
-	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
@@ -16,61 +13,9 @@ import (
 // Times are in election timeouts. Any faults left at its end are healed.
 //
 // Scenarios cover the cases on which the safety of every leader-based majority protocol depends. They know nothing
-// about a particular target.
+// about a particular target. A scenario is played once it has a row in the [table], and its comment is its entry in
+// the reference.
 type scenario func(r *rand.Rand) []step
-
-// A candidate is a scenario that a run can play.
-type candidate struct {
-	scenario scenario
-	// weight is its share of the time, relative to the others.
-	weight float64
-	// spent is the time spent on it. It starts at a random value, which shuffles the order of the first plays.
-	spent time.Duration
-	// leaderless is the fewest nodes on which it can be played without a known leader, or 0 if it needs a leader.
-	leaderless int
-	// crashes says that it has no faults other than crashes.
-	crashes bool
-	// whole says that it must not be cut short, because it has faults whose heal needs certain members.
-	whole bool
-	// scarce says that few of a search's clusters allow it.
-	scarce bool
-}
-
-// candidates returns the scenarios that suit the cluster. Those that must win a race get twice the time.
-func candidates(c Catalogue, v fault.View) []candidate {
-	restartsWeight, blackoutsWeight := 1.0, 1.0
-	switch {
-	case c.supports(v, "failpoint") && slices.Contains(v.Can, capability.Defragment):
-		// A store on disk has hundreds of failpoints, and each is a different crash.
-		restartsWeight, blackoutsWeight = 3, 8
-	case c.supports(v, "failpoint-power") && v.Adapt && !tapped(v):
-		// Nothing checks that such a service syncs before it sends. Only a power failure between the two shows that.
-		restartsWeight, blackoutsWeight = 50, 15
-	}
-	parts := []candidate{
-		{scenario: staleLeader, weight: 1},
-		{scenario: pausedLeader, weight: 1},
-		{scenario: lateAnswers, weight: 1},
-		{scenario: forgetfulVoters, weight: 4},
-		{scenario: shortTerms, weight: 1},
-		{scenario: bareMajority, weight: 1, leaderless: minNodes},
-		{scenario: lateFollowers, weight: 2, leaderless: minNodes},
-		{scenario: catchingUp, weight: 1, leaderless: minNodes},
-		{scenario: restarts, weight: restartsWeight, leaderless: minNodes, crashes: true},
-		{scenario: blackouts, weight: blackoutsWeight, leaderless: 1, crashes: true},
-	}
-	if electionTimeout(v) < maxDelay { // otherwise no delay is long enough to cause an election
-		parts = append(parts, candidate{scenario: lateLeader, weight: 1})
-	}
-	if watches := slices.Contains(v.Can, capability.MVCC) || slices.Contains(v.Can, capability.Await); watches &&
-		v.LogKept > 0 {
-		parts = append(parts, candidate{scenario: snapshotWhileServing, weight: 6})
-	}
-	if v.Lease > 0 {
-		parts = append(parts, candidate{scenario: outlastedLeases, weight: 6})
-	}
-	return parts
-}
 
 // staleLeader deposes a leader without its knowledge while its clients still reach it. At the end, its messages get
 // through before it receives any (Raft §5.1, §8).

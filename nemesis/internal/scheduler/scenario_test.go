@@ -12,13 +12,12 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Every variant of every scenario makes valid faults, terminates and heals them all, whether or not the cluster elects
 // a leader.
 func TestScenarios(t *testing.T) {
-	for _, p := range candidates(Catalogue{}, fault.View{Lease: time.Second, LogKept: 100, Can: []capability.Name{capability.MVCC}}) {
+	for _, p := range candidates(Catalogue{}, fault.View{Lease: time.Second, LogKept: 100, Can: []capability.Name{capability.MVCC}}, defaultRun) {
 		for n := minNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
 				require.NotEmpty(t, perform(t, p.scenario, seed, ledByN1(n), seed%4 > 0))
@@ -47,7 +46,7 @@ func TestDelayedRepliesOutlastLeaderMessages(t *testing.T) {
 
 func TestNoLeaderIsLateWhereDelaysAreTooShort(t *testing.T) {
 	with := func(election time.Duration) []candidate {
-		return candidates(Catalogue{}, fault.View{Timing: &history.Timing{Election: election}})
+		return candidates(Catalogue{}, fault.View{Timing: &history.Timing{Election: election}}, defaultRun)
 	}
 	require.Len(t, with(maxDelay), len(with(maxDelay/2))-1)
 }
@@ -100,19 +99,13 @@ func tappedView(n int) fault.View {
 }
 
 func TestServerScenarios(t *testing.T) {
-	all := serverCandidates(builtIn(), tappedView(3))
-	require.Len(t, all, 6)
-	for _, p := range all {
+	for _, s := range []scenario{frozenLeader, hiddenCommit, interruptedTerms, halfHeard, handOvers, unheardHandOver} {
 		for n := minNodes; n <= 7; n++ {
 			for seed := range uint64(20) {
-				require.NotEmpty(t, perform(t, p.scenario, seed, tappedView(n), seed%4 > 0))
+				require.NotEmpty(t, perform(t, s, seed, tappedView(n), seed%4 > 0))
 			}
 		}
 	}
-	avoiding := tappedView(3)
-	avoiding.Avoid = []string{target.StalledGoroutines}
-	require.Len(t, serverCandidates(builtIn(), avoiding), 5, "no goroutine is held")
-	require.Empty(t, serverCandidates(builtIn(), fault.View{Can: []capability.Name{capability.MoveLeader}}))
 }
 
 func TestHiddenCommitMutesTheLeaderAfterTheLargeEntry(t *testing.T) {

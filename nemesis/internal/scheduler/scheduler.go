@@ -1,5 +1,6 @@
 // Package scheduler decides which faults to inject and when to heal them. [Swarm] is the random scheduler, and [Watch]
 // alternates it with scenarios that time faults to elections and writes. [Search] adds overlaps of operations.
+// The file table.go says how a run divides its time among them.
 //
 // The random scheduler knows a fault only by the properties that it declares: those of its [Family], and the
 // capabilities and impact of its actions. The one fault that it names is its own background delay. Scenarios name the
@@ -15,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // A Catalogue has the faults that a scheduler can inject.
@@ -40,8 +42,8 @@ type Hints struct {
 	HolderWeight int
 	// Scaled, if set, replaces New for a family whose severity must scale with the election timeout.
 	Scaled func(r *rand.Rand, v fault.View, sel string, by time.Duration) *fault.Fault
-	// Tried is what earlier runs have tried with the family that holds goroutines; see nemesis.Tried.
-	Tried map[string]map[string]map[string]int
+	// Guide is set for the families that set traps.
+	Guide *trap.Guide
 }
 
 // Swarm returns a random scheduler for one run.
@@ -52,10 +54,9 @@ func Watch(c Catalogue) fault.Director {
 	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
 }
 
-// Search returns a scheduler for one run. Depending on the seed, it makes pairs of operations overlap, keeps the
-// leader, plays only rare scenarios, or is like [Watch]. Meanwhile it stalls goroutines in rare code.
+// Search returns a scheduler for one run, whose seed chooses its [focus]. Meanwhile it stalls goroutines in rare code.
 func Search(c Catalogue) fault.Director {
-	return &stalls{inner: &search{Catalogue: c}, ends: map[int]time.Duration{}, armed: map[string]time.Duration{}}
+	return &withStalls{inner: &search{Catalogue: c}, ends: map[int]time.Duration{}, armed: map[string]time.Duration{}}
 }
 
 // withExplicit returns a catalogue that also offers the explicit families.

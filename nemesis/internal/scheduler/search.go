@@ -9,39 +9,18 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// search gives each run to one focus. Each scenario or overlap takes seconds, so a run that alternated would finish few.
+// search gives a run to the [focus] of its turn.
 type search struct {
 	Catalogue
 	chosen *adaptive // set by the first call
 	// deadline is the time at which even an unfinished play is cut off.
 	deadline time.Duration
-	// writes is the number of acknowledged writes, and quietSince the time since which there was neither one nor a fault.
-	writes     uint64
-	quietSince time.Duration
-	faulty     bool // the last view had a fault
-	// leftAlone says that the cluster seems stuck, and keepsLeader that the run has only mishaps.
-	leftAlone, keepsLeader bool
-}
-
-// A focus is what a run of a search does.
-type focus int
-
-const (
-	onOverlaps focus = iota
-	onMishaps        // until the end, so that the final checks also find what the leader has left undone
-	onRareScenarios
-	onDefault // the scenarios of a default run and those with rival leaders, between random episodes
-)
-
-// Turns is the length of the rotation. It is prime, so that a focus does not keep meeting the same cluster size, or
-// anything else that a search does periodically.
-const Turns = 7
-
-// rotation has the focus of a run, by the remainder of its seed. That lets a search give each focus its share of a few
-// runs, and whatever repeats a seed repeats its focus. Overlaps need only one turn, because they also get most runs of
-// a single member. A rare scenario takes about six seconds, so it takes three turns to play each once.
-var rotation = [Turns]focus{
-	onOverlaps, onDefault, onRareScenarios, onMishaps, onRareScenarios, onDefault, onRareScenarios,
+	// writes counts the acknowledged writes. There has been neither a write nor a fault since quietSince.
+	writes      uint64
+	quietSince  time.Duration
+	faulty      bool // the last view had a fault
+	leftAlone   bool // the cluster seems stuck
+	keepsLeader bool // the run has only mishaps
 }
 
 func (s *search) Next(r *rand.Rand, v fault.View) fault.Move {
@@ -86,7 +65,9 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	focus := rotation[v.Seed%Turns]
 	if focus == onMishaps && hasKnownQuorum(v) {
 		s.keepsLeader = true
-		return only(s.Catalogue, r, v, mishaps(s.withExplicit(), v))
+		w := &watch{swarm: newSwarm(s.Catalogue), focus: onMishaps}
+		w.selectScenarios(r, v)
+		return w
 	}
 
 	wantsOverlaps := focus == onOverlaps || focus == onMishaps || focus == onRareScenarios && alone(v)
@@ -97,30 +78,27 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	}
 
 	canFailOver := len(v.Nodes) >= minNodes && slices.Contains(v.Can, capability.Leader)
-	return &watch{swarm: newSwarm(s.Catalogue), search: true, onlyRare: focus == onRareScenarios && canFailOver}
+	if focus != onRareScenarios || !canFailOver {
+		focus = onDefault
+	}
+	return &watch{swarm: newSwarm(s.Catalogue), focus: focus}
 }
 
-// only returns a scheduler that plays nothing but some scenarios.
-func only(c Catalogue, r *rand.Rand, v fault.View, scenarios []candidate) *watch {
-	shuffle(r, v, scenarios)
-	return &watch{swarm: newSwarm(c), search: true, onlyRare: true, candidates: scenarios}
-}
-
-// putShareFirst moves the share of a run's turn to the front of some shuffled scenarios. The turns for rare ones have
-// different shares, so a round of turns plays them all. Left to chance, a short search would miss a third.
-func putShareFirst(v fault.View, scenarios []candidate) {
+// giveHeadStart lets a run play its own part of the rare scenarios first. Each turn with that focus has another part,
+// so one rotation plays them all. Left to chance, a short search would miss a third.
+func giveHeadStart(v fault.View, scenarios []candidate) {
 	const headStart = 1000
-	share, shares := 0, 0
+	part, parts := 0, 0
 	for turn, f := range rotation {
 		if uint64(turn) == v.Seed%Turns {
-			share = shares
+			part = parts
 		}
 		if f == onRareScenarios {
-			shares++
+			parts++
 		}
 	}
 	for i, c := range scenarios {
-		if i%shares == share || c.scarce {
+		if i%parts == part || c.is(scarce) {
 			scenarios[i].spent /= headStart
 		}
 	}
@@ -130,7 +108,9 @@ func putShareFirst(v fault.View, scenarios []candidate) {
 // the check of its recovery, because the next election or restart would cure most hangs and hide their bug.
 func (s *search) stuck(v fault.View) bool {
 	if s.faulty || len(v.Standing) > 0 || v.Events[acknowledged] != s.writes {
-		s.writes, s.quietSince, s.faulty = v.Events[acknowledged], v.Elapsed, len(v.Standing) > 0
+		s.writes = v.Events[acknowledged]
+		s.quietSince = v.Elapsed
+		s.faulty = len(v.Standing) > 0
 	}
 	return s.writes > 0 && v.Elapsed-s.quietSince > patience/2*electionTimeout(v)
 }

@@ -18,15 +18,10 @@ func seedFor(f focus) uint64 { return uint64(slices.Index(rotation[:], f)) }
 func focusOf(v fault.View) focus {
 	s := &search{Catalogue: builtIn()}
 	w, ok := s.pursue(rand.New(rand.NewPCG(v.Seed, 1)), v).(*watch)
-	switch {
-	case !ok:
+	if !ok {
 		return onOverlaps
-	case w.candidates != nil:
-		return onMishaps
-	case w.onlyRare:
-		return onRareScenarios
 	}
-	return onDefault
+	return w.focus
 }
 
 func TestEveryRoundOfTurnsHasEachFocusThatTheClusterAllows(t *testing.T) {
@@ -63,7 +58,7 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		v := searchView(nodes)
 		v.MajorityServes = true
-		rare := rareCandidates(builtIn(), v)
+		rare := candidates(builtIn().withExplicit(), v, onRareScenarios)
 		for round := range uint64(20) {
 			plays := make([]int, len(rare))
 			for turn, focus := range rotation {
@@ -82,7 +77,7 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 			}
 			for i, c := range rare {
 				require.Positive(t, plays[i], "scenario %d on %d nodes", i, nodes)
-				require.True(t, !c.scarce || plays[i] == 3, "the other turns may have a smaller cluster")
+				require.True(t, !c.is(scarce) || plays[i] == 3, "the other turns may have a smaller cluster")
 			}
 		}
 	}

@@ -6,27 +6,11 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// serverCandidates returns the scenarios that need a view into the server: its messages or its goroutines. Where Raft's
-// rules are checked on the wire, an election is a test even if no client suffers from its outcome.
-func serverCandidates(c Catalogue, v fault.View) (parts []candidate) {
-	if c.supports(v, "freeze") && !slices.Contains(v.Avoid, target.StalledGoroutines) {
-		parts = append(parts, candidate{scenario: frozenLeader, weight: 4})
-	}
-	if tapped(v) {
-		parts = append(parts, candidate{scenario: hiddenCommit, weight: 5}, candidate{scenario: interruptedTerms, weight: 3})
-	}
-	if tapped(v) && c.supports(v, "hold-connection") {
-		parts = append(parts, candidate{scenario: halfHeard, weight: 3})
-	}
-	if (tapped(v) || v.Adapt) && c.supports(v, "move-leader") { // a service's own code for a new term has no tap
-		parts = append(parts, candidate{scenario: handOvers, weight: 14}, candidate{scenario: unheardHandOver, weight: 3})
-	}
-	return parts
-}
+// The scenarios in this file need a view into the server: its messages or its goroutines. Where Raft's rules are
+// checked on the wire, an election is a test even if no client suffers from its outcome.
 
 // tapped reports whether the messages between the members are checked.
 func tapped(v fault.View) bool {

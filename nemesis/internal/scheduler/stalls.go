@@ -9,16 +9,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
-// StallAction is the action that waits for a goroutine to enter a rare block of the server's code, and then holds it.
-const StallAction = "stall-block"
-
-// stalls adds stalls to the faults of a search, which does not see them. Its scenarios lead the servers into rare code,
+// withStalls adds stalls to the faults of a search, which does not see them. Scenarios lead the servers into rare code,
 // and a stall there lets timers, messages and other goroutines overtake that code. No scenario has to know where it is.
 //
 // One stall waits in each member. Until it catches a goroutine, it has no effect and is not in the history.
-type stalls struct {
+type withStalls struct {
 	inner *search
 	// ends has the time at which each stall that is in effect will be healed, by its ID. spent is the sum of their
 	// durations so far.
@@ -31,24 +29,21 @@ type stalls struct {
 }
 
 const (
-	// stalledShare is the share of a run after which only the rarest blocks get stalls, and twice that ends them for a
-	// while. Checkers excuse more during a fault, so a run that always had one would miss other bugs.
-	stalledShare = 0.25
 	// longestStall limits a stall in a cluster with long election timeouts.
 	longestStall = 3 * time.Second
 	// rearmInterval keeps a member that cannot be stalled from being asked all the time.
 	rearmInterval = 100 * time.Millisecond
 )
 
-func isStall(f fault.Active) bool { return f.Fault.Deeds[0].Kind == StallAction }
+func isStall(f fault.Active) bool { return f.Fault.Deeds[0].Kind == trap.StallAction }
 
 // isWaiting reports whether a stall has not caught a goroutine yet.
 func isWaiting(f fault.Active) bool { return f.Changing && f.Since == 0 }
 
 // Finished tells the harness whether the faults may end.
-func (s *stalls) Finished(v fault.View) bool { return s.inner.finished(v) }
+func (s *withStalls) Finished(v fault.View) bool { return s.inner.finished(v) }
 
-func (s *stalls) Next(r *rand.Rand, v fault.View) fault.Move {
+func (s *withStalls) Next(r *rand.Rand, v fault.View) fault.Move {
 	var own, others []fault.Active
 	for _, f := range v.Standing {
 		if isStall(f) {
@@ -76,16 +71,16 @@ func (s *stalls) Next(r *rand.Rand, v fault.View) fault.Move {
 	return m
 }
 
-// review plans the stalls that have caught a goroutine. It returns those to heal now, and the time of the
-// next review.
-func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []int, next time.Duration) {
+// review plans the stalls that have caught a goroutine. It returns the stalls to heal now, and the time
+// of the next review.
+func (s *withStalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []int, next time.Duration) {
 	next = v.Elapsed + rearmInterval
 	for _, f := range own {
 		if f.Changing {
 			continue
 		}
 		if _, planned := s.ends[f.ID]; !planned {
-			// Other faults hold goroutines briefly. This one lets a timeout or an election pass.
+			// Other faults hold goroutines briefly, but a stall lets a timeout or an election pass.
 			length := time.Duration(random.LogUniform(r, 1, 4) * float64(electionTimeout(v)))
 			length = min(max(length, minHold), longestStall)
 			s.ends[f.ID] = f.Since + length
@@ -101,7 +96,7 @@ func (s *stalls) review(r *rand.Rand, v fault.View, own []fault.Active) (due []i
 }
 
 // arm returns a stall for a member in which none waits, or nil.
-func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Fault {
+func (s *withStalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Fault {
 	share := s.spent.Seconds() / max(v.Elapsed, time.Second).Seconds()
 	if share > 2*stalledShare {
 		return nil
@@ -116,11 +111,7 @@ func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Faul
 		}
 		s.armed[name] = v.Elapsed
 
-		settings := struct {
-			Draw    uint32  `json:"draw"`
-			Density float64 `json:"density"`
-			Outside string  `json:"outside,omitempty"`
-		}{Draw: r.Uint32(), Density: random.LogUniform(r, 0.004, 0.05)}
+		settings := trap.StallSettings{Draw: uint64(r.Uint32()), Density: random.LogUniform(r, 0.004, 0.05)}
 		if share > stalledShare {
 			settings.Density /= 5
 		}
@@ -129,21 +120,20 @@ func (s *stalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.Faul
 		}
 		with, _ := json.Marshal(settings) // plain data always marshals
 		nodes := []string{name}
-		return &fault.Fault{
-			Family: "freeze", Shape: "block", Nodes: nodes, Deeds: []fault.Action{{Kind: StallAction, Nodes: nodes, With: with}},
-		}
+		stall := fault.Action{Kind: trap.StallAction, Nodes: nodes, With: with}
+		return &fault.Fault{Family: "freeze", Shape: "block", Nodes: nodes, Deeds: []fault.Action{stall}}
 	}
 	return nil
 }
 
-// wanted reports whether a stall may begin in a member now. One in a leader can depose it.
-func (s *stalls) wanted(v fault.View, member string) bool {
+// wanted reports whether a stall may begin in a member now. A stall in a leader can depose it.
+func (s *withStalls) wanted(v fault.View, member string) bool {
 	mustLead := s.inner.keepsLeader && slices.Contains(v.Leaders, member)
 	return !mustLead && s.probe == nil && s.inner.allowsStalls(v) && s.inner.supports(v, "freeze")
 }
 
 // searchMove returns the next move of the search, and withdraws the waiting stalls if they would disturb it.
-func (s *stalls) searchMove(r *rand.Rand, v fault.View, own []fault.Active) (m fault.Move) {
+func (s *withStalls) searchMove(r *rand.Rand, v fault.View, own []fault.Active) (m fault.Move) {
 	if s.probe == nil {
 		m = s.inner.Next(r, v)
 	}

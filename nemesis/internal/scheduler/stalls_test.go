@@ -25,7 +25,7 @@ type stalledRun struct {
 func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalledRun {
 	const length = 2 * time.Minute
 	run := stalledRun{lastStall: map[string]time.Duration{}}
-	s, r := Search(builtIn()).(*stalls), rand.New(rand.NewPCG(v.Seed, 1))
+	s, r := Search(builtIn()).(*withStalls), rand.New(rand.NewPCG(v.Seed, 1))
 	v.MajorityServes = true
 	v.Statuses = map[string]history.Status{"n1": {}, "n2": {}, "n3": {}}
 	armed := map[int]time.Duration{}

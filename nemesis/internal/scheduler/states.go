@@ -12,38 +12,13 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
+// The scenarios in this file prepare a state which load and single faults do not reach.
+
 // twoSpare is the size of the smallest cluster that can replace a member while another is away.
 const twoSpare = 5
 
-// stateCandidates returns the scenarios of a search that prepare a state which load and single faults do not reach.
-func stateCandidates(c Catalogue, v fault.View) (parts []candidate) {
-	add := func(possible bool, weight float64, s scenario) {
-		if possible {
-			parts = append(parts, candidate{scenario: s, weight: weight, whole: true})
-		}
-	}
-	cuts, kills, replaces := c.supports(v, "partition"), c.supports(v, "kill"), c.supports(v, "replace")
-	large := len(v.Nodes) >= twoSpare
-	add(cuts && kills, 12, absence{snapshots: v.LogKept > 0, members: large && replaces}.scenario)
-	add(kills, 10, crashAtRest)
-	add(c.supports(v, "power"), 10, tornWrites)
-	add(c.supports(v, "power") && cuts && trimsLog(v), 10, powerAfterSnapshot)
-	add(len(c.singleErrors(v)) > 0, 10, errorsAmidOperations)
-	add(replaces, 12, replacements)
-	add(replaces && cuts && c.supports(v, "delay"), 8, unheardPromotion)
-	add(c.supports(v, "refuse"), 10, refusedLinks)
-	add(cuts && c.supports(v, "backlog"), 10, longTail)
-	if replaces && cuts && large && c.supports(v, "pause") {
-		parts = append(parts, candidate{scenario: staleLeaderAndNewcomer, weight: 30, whole: true, scarce: true})
-	}
-	if replaces && v.Adapt && c.supports(v, "refuse") { // built-in servers are given their members, and do not ask
-		parts = append(parts, candidate{scenario: strandedNewcomer, weight: 12, whole: true, scarce: true})
-	}
-	return parts
-}
-
 // strandedNewcomer starts a new member whose requests to join are refused for several seconds. A service's own code
-// for joining then reaches the end of its retries.
+// for joining then reaches the end of its retries. Built-in servers are given their members, and do not ask.
 func strandedNewcomer(r *rand.Rand) []step {
 	return []step{
 		launch(replace, follower), awaitSettled(follower, longestJoin), begin(refuse, follower), awaitEffect,
@@ -77,15 +52,16 @@ func longTail(r *rand.Rand) []step {
 		transfer(oldLeader), awaitHandOver, rush(oldLeader), awaitWrite, wait(r, 1, 2), surface())
 }
 
-// absence changes every kind of replicated state while a minority is away, and compares the members when it is back.
-// The load changes keys, leases and permissions. The minority catches up from the log or from a snapshot, and may then
-// restart from what that has left on its disks (Raft §7).
-type absence struct {
+// changes says what the cluster can do during an absence.
+type changes struct {
 	snapshots bool // the log is short enough
 	members   bool // the cluster is large enough to change them too
 }
 
-func (a absence) scenario(r *rand.Rand) []step {
+// absence changes every kind of replicated state while a minority is away, and compares the members when it is back.
+// The load changes keys, leases and permissions. The minority catches up from the log or from a snapshot, and may then
+// restart from what that has left on its disks (Raft §7).
+func (a changes) absence(r *rand.Rand) []step {
 	away := random.OneOf(r, cutAway, cutAway, crash, suspend)
 	steps := []step{assignFew(0)}
 	changesMembers := a.members && r.IntN(2) == 0

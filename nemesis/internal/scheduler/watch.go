@@ -13,8 +13,7 @@ import (
 // the swarm reaches unforeseen ones.
 type watch struct {
 	swarm      *swarm
-	search     bool // it is a part of a search
-	onlyRare   bool // it has only scenarios that pay over many runs, and no episodes
+	focus      focus
 	sawLeader  bool
 	candidates []candidate
 	required   requiredFailovers
@@ -24,11 +23,30 @@ type watch struct {
 	played     time.Duration // how long all finished scenarios took
 }
 
-// The share of a run that scenarios take. A tapped cluster has about twice as many of them.
-const scenarioShare, tappedShare = 0.6, 0.8
+// A candidate is a scenario that a run can play.
+type candidate struct {
+	row
+	// spent is the time spent on it. It starts at a random value, which shuffles the order of the first plays.
+	spent time.Duration
+}
+
+func (c candidate) is(t trait) bool { return c.traits&t != 0 }
+
+// candidates returns the scenarios of a focus that the cluster allows.
+func candidates(c Catalogue, v fault.View, f focus) (all []candidate) {
+	for _, row := range table(c, v) {
+		if row.possible && slices.Contains(row.in, f) {
+			all = append(all, candidate{row: row})
+		}
+	}
+	return all
+}
 
 // minNodes is the size of the smallest cluster that tolerates a failed node.
 const minNodes = 3
+
+func (w *watch) inSearch() bool    { return w.focus != defaultRun }
+func (w *watch) hasEpisodes() bool { return w.focus == defaultRun || w.focus == onDefault }
 
 func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
@@ -54,7 +72,7 @@ func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 // mustReplace reports whether the run must replace a member. A user's service has its own code for that, which random
 // choice reaches in few runs. A search has scenarios for it.
 func (w *watch) mustReplace(v fault.View) bool {
-	return v.Adapt && !w.search && len(v.Nodes) >= minNodes && w.swarm.supports(v, "replace")
+	return v.Adapt && !w.inSearch() && len(v.Nodes) >= minNodes && w.swarm.supports(v, "replace")
 }
 
 // beginPlay starts a required failover or another scenario, if one is due.
@@ -70,7 +88,7 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 			return
 		}
 		next = w.candidate.scenario
-		if v.MajorityServes && len(v.Nodes) >= minNodes && !w.candidate.whole && r.IntN(cutShortOneIn) == 0 {
+		if v.MajorityServes && len(v.Nodes) >= minNodes && !w.candidate.is(whole) && r.IntN(cutShortOneIn) == 0 {
 			next = cutShort(next)
 		}
 	default:
@@ -78,13 +96,13 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 	}
 
 	c := w.swarm.Catalogue
-	if w.search {
+	if w.inSearch() {
 		c = c.withExplicit()
 	}
 	w.since = v.Elapsed
 	w.playing = newPlay(c, r, next)
 	w.playing.leaderless = w.leaderless(v)
-	w.playing.brisk = w.search
+	w.playing.brisk = w.inSearch()
 }
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
@@ -107,7 +125,7 @@ func (w *watch) scenarioIsDue(v fault.View) bool {
 		share = tappedShare
 	}
 	due := w.swarm.betweenEpisodes(v) && w.played.Seconds() < share*v.Elapsed.Seconds()
-	alwaysDue := w.onlyRare && len(w.swarm.starved) == 0
+	alwaysDue := !w.hasEpisodes() && len(w.swarm.starved) == 0
 	return (w.leaderless(v) || len(v.Nodes) >= minNodes) && (due || alwaysDue)
 }
 
@@ -122,23 +140,16 @@ func (w *watch) playable(c candidate, v fault.View) bool {
 	if !w.leaderless(v) {
 		return true
 	}
-	return c.leaderless > 0 && len(v.Nodes) >= c.leaderless && (!c.crashes || w.swarm.supports(v, "kill"))
+	enoughNodes := c.is(anySize) || len(v.Nodes) >= minNodes
+	hasFaults := !c.is(crashes) || w.swarm.supports(v, "kill")
+	return c.is(leaderless) && enoughNodes && hasFaults
 }
 
 // nextScenario returns the scenario with the least time spent relative to its weight, so short scenarios are played
 // more often than long ones. It returns nil if none is playable.
 func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	if w.candidates == nil {
-		if w.onlyRare {
-			w.candidates = rareCandidates(w.swarm.Catalogue, v)
-		}
-		if len(w.candidates) == 0 {
-			w.candidates = w.commonCandidates(v)
-		}
-		shuffle(r, v, w.candidates)
-		if w.onlyRare {
-			putShareFirst(v, w.candidates)
-		}
+		w.selectScenarios(r, v)
 	}
 	var next *candidate
 	for i, p := range w.candidates {
@@ -149,29 +160,21 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	return next
 }
 
-// shuffle randomizes the order in which candidates are first played.
-func shuffle(r *rand.Rand, v fault.View, all []candidate) {
-	for i := range all {
-		all[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
+// selectScenarios chooses the candidates of the run, and the order in which they are first played.
+func (w *watch) selectScenarios(r *rand.Rand, v fault.View) {
+	c := w.swarm.Catalogue
+	if !w.hasEpisodes() {
+		c = c.withExplicit()
 	}
-}
+	w.candidates = candidates(c, v, w.focus)
+	if len(w.candidates) == 0 {
+		w.candidates = candidates(w.swarm.Catalogue, v, onDefault)
+	}
 
-// commonCandidates returns the scenarios of a default run.
-func (w *watch) commonCandidates(v fault.View) []candidate {
-	parts := append(candidates(w.swarm.Catalogue, v), serverCandidates(w.swarm.Catalogue, v)...)
-	parts = append(parts, restoredCandidates(w.swarm.Catalogue, v)...)
-	if w.search { // its other runs have mishaps and split votes
-		return append(parts, rivalCandidates(w.swarm.Catalogue, v)...)
+	for i := range w.candidates {
+		w.candidates[i].spent = time.Duration(r.Float64() * patience * float64(electionTimeout(v)))
 	}
-	parts = append(parts, majorityCandidates(w.swarm.Catalogue, v, false)...)
-	return append(parts, keptLeaderCandidates(w.swarm.Catalogue, v)...)
-}
-
-// rareCandidates returns the scenarios that pay only over the many runs of a search.
-func rareCandidates(c Catalogue, v fault.View) []candidate {
-	parts := majorityCandidates(c, v, true)
-	if c.withExplicit().supports(v, "remove") {
-		parts = append(parts, candidate{scenario: removedLeader, weight: 3})
+	if w.focus == onRareScenarios {
+		giveHeadStart(v, w.candidates)
 	}
-	return append(parts, stateCandidates(c.withExplicit(), v)...)
 }

@@ -53,7 +53,7 @@ func TestAnyScenarioMayComeFirst(t *testing.T) {
 			}
 		}
 	}
-	require.Len(t, first, len(candidates(Catalogue{}, fault.View{}))+len(serverCandidates(builtIn(), ledByN1(3))))
+	require.Len(t, first, len(candidates(builtIn(), ledByN1(3), defaultRun)))
 }
 
 func TestScenariosWithoutALeader(t *testing.T) {
@@ -109,9 +109,8 @@ func TestSomeRunsOfASearchPlayOnlyRareScenarios(t *testing.T) {
 		return len(w.candidates)
 	}
 
-	rare := len(rareCandidates(builtIn(), v))
-	require.Equal(t, rare, scenarios(onRareScenarios))
-	require.Len(t, (&watch{swarm: newSwarm(builtIn()), search: true}).commonCandidates(v), scenarios(onDefault))
+	require.Len(t, played(v, onRareScenarios), scenarios(onRareScenarios))
+	require.Len(t, played(v, onDefault), scenarios(onDefault))
 }
 
 func TestAServiceWithItsOwnTransportIsOftenCrashed(t *testing.T) {
@@ -127,14 +126,14 @@ func TestAServiceWithItsOwnTransportIsOftenCrashed(t *testing.T) {
 		v.Adapt = true
 		v.Can = append(v.Can, capability.LinkTap, capability.RaftMessages)
 		v.Can = capability.Missing(v.Can, append(c.lacks, capability.Defragment))
-		var crashes, others float64
-		for _, scenario := range (&watch{swarm: newSwarm(builtIn())}).commonCandidates(v) {
-			if scenario.crashes {
-				crashes += scenario.weight
+		var crashing, others float64
+		for _, scenario := range candidates(builtIn(), v, defaultRun) {
+			if scenario.is(crashes) {
+				crashing += scenario.weight
 			} else {
 				others += scenario.weight
 			}
 		}
-		require.Equal(t, c.often, crashes > others/2, "%s: %v and %v", name, crashes, others)
+		require.Equal(t, c.often, crashing > others/2, "%s: %v and %v", name, crashing, others)
 	}
 }

@@ -1,4 +1,4 @@
-package nemesis
+package trap
 
 import (
 	"context"
@@ -7,34 +7,31 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// A blockChooser chooses where to stall. It adds what the members of its run have passed to the counts of earlier runs.
-type blockChooser struct {
-	earlier map[string]uint64
-	changed map[string][]int
-
-	mu       sync.Mutex
-	programs map[string]*programBlocks // by ID; members may run different versions
-	latest   string
+// A blockTrapper is a node that counts the passes through its blocks, and can catch goroutines there.
+type blockTrapper interface {
+	node.Node
+	node.BlockCounter
+	node.FailpointSetter
 }
 
-// programBlocks is what a run knows of the blocks of one program.
-type programBlocks struct {
+// A program is what a run knows of the blocks of one build. Its slices have an element for each block.
+type program struct {
 	id      string
 	blocks  []failpoint.Block
-	earlier []uint64
+	earlier []uint64 // the passes in earlier runs
 	weights []float64
-	byNode  map[string][]uint32
+	byNode  map[string][]uint32 // the passes in this run
 	// untried has the changed blocks at which the run has not stalled yet.
 	untried []int
 }
 
-// read takes the counters of a node, and returns its program.
-func (c *blockChooser) read(ctx context.Context, name string, n stallable) (*programBlocks, error) {
+// readProgram takes the counters of a node, and returns its program.
+func (c *Chooser) readProgram(ctx context.Context, n blockTrapper) (*program, error) {
 	c.mu.Lock()
 	known := c.latest
 	c.mu.Unlock()
@@ -42,9 +39,9 @@ func (c *blockChooser) read(ctx context.Context, name string, n stallable) (*pro
 	if err != nil {
 		return nil, err
 	}
-	var points []failpoint.Point
+	var srv server
 	if profile.Program != known {
-		if points, err = awaitFailpoints(ctx, n); err != nil {
+		if srv, err = awaitOpen(ctx, n); err != nil {
 			return nil, err
 		}
 	}
@@ -53,40 +50,41 @@ func (c *blockChooser) read(ctx context.Context, name string, n stallable) (*pro
 	defer c.mu.Unlock()
 	p := c.programs[profile.Program]
 	if p == nil {
-		if p, err = c.newProgram(profile, points); err != nil {
+		if p, err = c.newProgram(profile, srv.points); err != nil {
 			return nil, err
 		}
 		c.programs[p.id] = p
 	}
 	c.latest = p.id
 	if len(profile.Passes) == len(p.blocks) {
-		p.byNode[name] = profile.Passes
+		p.byNode[n.Name()] = profile.Passes
 	}
 	return p, nil
 }
 
-// marginalWeight is that of the blocks in a package without failpoints. Failpoints mark the core of a server, and a
-// large one has far more code around it, such as its commands and its metrics.
+// marginalWeight is the weight of a block in a package without failpoints. Failpoints mark the core of a server,
+// and a large server has far more code around it, such as its commands and its metrics.
 const marginalWeight = 0.1
 
-func (c *blockChooser) newProgram(profile failpoint.Profile, points []failpoint.Point) (*programBlocks, error) {
+func (c *Chooser) newProgram(profile failpoint.Profile, all points) (*program, error) {
 	blocks, err := profile.Blocks()
 	if err != nil {
 		return nil, err
 	}
 	core := map[string]bool{}
-	for _, point := range points {
+	for _, point := range all {
 		core[path.Dir(point.Source)] = true
 	}
 
-	p := &programBlocks{id: profile.Program, blocks: blocks, byNode: map[string][]uint32{}}
+	p := &program{id: profile.Program, blocks: blocks, byNode: map[string][]uint32{}}
 	for i, b := range blocks {
-		p.earlier = append(p.earlier, c.earlier[b.Name()])
+		p.earlier = append(p.earlier, c.guide.Passes[b.Name()])
 		p.weights = append(p.weights, marginalWeight)
 		if core[path.Dir(b.File)] {
 			p.weights[i] = 1
 		}
-		if slices.ContainsFunc(c.changed[b.File], func(line int) bool { return b.Line <= line && line <= b.EndLine }) {
+		inBlock := func(line int) bool { return b.Line <= line && line <= b.EndLine }
+		if slices.ContainsFunc(c.guide.ChangedLines[b.File], inBlock) {
 			p.untried = append(p.untried, i)
 		}
 	}
@@ -98,7 +96,7 @@ func (c *blockChooser) newProgram(profile failpoint.Profile, points []failpoint.
 const repeatWeight = 0.25
 
 // noteStall records that a goroutine was held at a block.
-func (p *programBlocks) noteStall(block int) {
+func (p *program) noteStall(block int) {
 	p.untried = slices.DeleteFunc(p.untried, func(other int) bool { return other == block })
 	for i, b := range p.blocks {
 		if b.Function == p.blocks[block].Function {
@@ -110,40 +108,40 @@ func (p *programBlocks) noteStall(block int) {
 const (
 	// busyPasses is the mean number of passes of a process above which a block is not rare. Failpoints cover such code.
 	busyPasses = 32
-	// mostChance leaves the later blocks of a rare procedure a chance, because the first chosen block masks them.
-	mostChance = 1.0 / 8
+	// maxChance leaves the later blocks of a rare procedure a chance, because the first chosen block masks them.
+	maxChance = 1.0 / 8
 )
 
-// choose returns the blocks of a trap, as in [failpoint.Trap].
-func (c *blockChooser) choose(p *programBlocks, s stallSettings) ([]byte, error) {
+// forStall returns the trap of a stall.
+func (c *Chooser) forStall(p *program, s StallSettings) (failpoint.Trap, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	chosen := make([]byte, (len(p.blocks)+7)/8)
+	t := failpoint.Trap{Program: p.id, Blocks: make([]byte, (len(p.blocks)+7)/8), Hold: true}
+	arm := func(block int) { t.Blocks[block/8] |= 1 << (block % 8) }
 	if s.Block != "" {
 		i := slices.IndexFunc(p.blocks, func(b failpoint.Block) bool {
 			return strings.HasPrefix(s.Block, b.Function) && b.Name() == s.Block
 		})
 		if i < 0 {
-			return nil, fmt.Errorf("%q: %w", s.Block, errNoStatement)
+			return t, fmt.Errorf("%q: %w", s.Block, errNoStatement)
 		}
-		chosen[i/8] |= 1 << (i % 8)
-		return chosen, nil
+		arm(i)
+		return t, nil
 	}
 
-	chances := p.chances(s.Density)
 	r := rand.New(rand.NewPCG(s.Draw, 0))
-	for i, chance := range chances {
-		if r.Float64() < chance && (s.Outside == "" || !strings.HasPrefix(p.blocks[i].Function, s.Outside+".")) {
-			chosen[i/8] |= 1 << (i % 8)
+	for i, chance := range p.chances(s.Density) {
+		if r.Float64() < chance && !InPackage(p.blocks[i].Function, s.Outside) {
+			arm(i)
 		}
 	}
-	return chosen, nil
+	return t, nil
 }
 
 // chances returns the chance of each block to be in a trap. It is inverse to how often the block is passed, so each
 // block that only some processes pass gets the same share of the stalls. One that each process passes several times
 // gets less, because timers and clients run most of that code, without any fault.
-func (p *programBlocks) chances(density float64) []float64 {
+func (p *program) chances(density float64) []float64 {
 	own := make([]uint64, len(p.blocks))
 	for _, counts := range p.byNode {
 		for i, n := range counts {
@@ -159,7 +157,7 @@ func (p *programBlocks) chances(density float64) []float64 {
 		mean := float64(p.earlier[i]+own[i]+1) / processes
 		busy := max(mean, float64(own[i])/ownProcesses) > busyPasses // earlier servers may have lacked it
 		if !busy {
-			chances[i] = p.weights[i] * min(density/mean/max(mean, 1), mostChance)
+			chances[i] = p.weights[i] * min(density/mean/max(mean, 1), maxChance)
 		}
 	}
 	for _, i := range p.untried {

@@ -1,0 +1,149 @@
+package trap
+
+import (
+	"encoding/json"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// These operations need special traps.
+const (
+	Load  = "load"  // serving calls; unlike the other operations, it is held in busy code
+	Error = "error" // a failure of the node's next disk call or connection
+)
+
+// Base returns the name of an operation without the state of its peer: "send-snapshot" for "send-snapshot/stalled".
+func Base(operation string) string {
+	base, _, _ := strings.Cut(operation, "/")
+	return base
+}
+
+// A Site is a failpoint in an operation.
+type Site struct{ Operation, Point string }
+
+// Nowhere is the Point of the attempts that caught nothing.
+const Nowhere = ""
+
+// A Meeting is a hold at a site, and another operation that was caused meanwhile.
+type Meeting struct {
+	Site
+	Then string
+}
+
+// Counts has the outcomes of attempts. Only the value from [Counts.Clone] can be added to.
+type Counts struct {
+	// Attempts has a key for each site that is known, even if no attempt has ended there.
+	Attempts map[Site]int
+	Meetings map[Meeting]int
+	// InVain counts the attempts that were meant to catch at a site, and did not.
+	InVain map[Site]int
+	// Fatal counts the errors at a site after which the server exited.
+	Fatal map[Site]int
+}
+
+// Clone returns a copy without nil maps.
+func (c Counts) Clone() Counts {
+	return Counts{Attempts: clone(c.Attempts), Meetings: clone(c.Meetings), InVain: clone(c.InVain), Fatal: clone(c.Fatal)}
+}
+
+func clone[K comparable](counts map[K]int) map[K]int { return maps.Collect(maps.All(counts)) }
+
+// An Attempt is the outcome of a freeze inside an operation.
+type Attempt struct {
+	FreezeSettings
+	Evidence Evidence
+	// Point is where it caught a goroutine, or [Nowhere].
+	Point string
+	// CutShort is set if the load ended during the hold, so that the other operations may not have taken place.
+	CutShort bool
+	// Fatal is set if the goroutine got an error, and its process exited.
+	Fatal bool
+}
+
+// Evidence is what a history has of an attempt whose operation has known functions.
+type Evidence struct {
+	// Inside is the operation, if a goroutine was caught in it.
+	Inside string `json:"inside"`
+	// Missed has the failpoints at which the trap was meant to catch, if it caught at none of them.
+	Missed []string `json:"missed"`
+	// Passes has, by operation, failpoints that it was seen to pass. Only earlier releases recorded them.
+	Passes map[string][]string `json:"passes"`
+}
+
+// Add counts an attempt.
+func (c Counts) Add(a Attempt) {
+	for operation, points := range a.Evidence.Passes {
+		for _, point := range points {
+			c.Attempts[Site{operation, point}] += 0
+		}
+	}
+	site := Site{a.During, a.Point}
+	if a.Fatal && a.Point != Nowhere {
+		c.Fatal[site]++
+	}
+	if a.CutShort {
+		return
+	}
+
+	c.Attempts[site]++
+	if a.Point != Nowhere {
+		c.Attempts[Site{Base(a.During), a.Point}] += 0
+	}
+	for _, then := range a.Then {
+		c.Meetings[Meeting{site, then}]++
+	}
+	for _, point := range a.Evidence.Missed {
+		c.InVain[Site{a.During, point}]++
+	}
+}
+
+// effort returns how much was spent on a failpoint of an operation. A meeting with the same last operation counts more
+// than other meetings, and so does a wait in vain.
+func (c Counts) effort(s FreezeSettings, point string) float64 {
+	site := Site{s.During, point}
+	effort := c.Attempts[site] + 2*c.InVain[site]
+	if len(s.Then) > 0 {
+		effort += 2 * c.Meetings[Meeting{site, s.Then[len(s.Then)-1]}]
+	}
+	if s.getsError() { // a server that gives up there has no handler to test
+		effort += 10 * c.Fatal[site]
+	}
+	return float64(effort)
+}
+
+// AttemptsOf returns the attempts of a recorded run.
+func AttemptsOf(h *history.History) iter.Seq[Attempt] {
+	const exitWait = time.Second // how long a process may take to exit after an error
+	return func(yield func(Attempt) bool) {
+		faults := h.Notes().Faults
+		for _, f := range faults {
+			var what fault.Fault
+			if json.Unmarshal(f.FaultEvent.Fault, &what) != nil || len(what.Deeds) != 1 || what.Deeds[0].Kind != FreezeAction {
+				continue
+			}
+			s, err := fault.Settings[FreezeSettings](what.Deeds[0])
+			if err != nil || s.During == "" || len(what.Deeds[0].Nodes) != 1 {
+				continue
+			}
+
+			node := what.Deeds[0].Nodes[0]
+			a := Attempt{FreezeSettings: s, CutShort: faults[len(faults)-1].Began < f.Healing}
+			var caught map[string][]string
+			_ = json.Unmarshal(f.Pinned[0][caughtSetting], &caught) // it is missing if nothing was caught
+			_ = json.Unmarshal(f.Evidence, &a.Evidence)             // without evidence, the hold is not credited
+			a.Point = append(caught[node], Nowhere)[0]
+			a.Fatal = s.getsError() && slices.ContainsFunc(h.Notes().Exits, func(e history.Said[history.Exit]) bool {
+				return e.Node == node && e.At >= f.Began && e.At-exitWait <= f.Healing
+			})
+			if !yield(a) {
+				return
+			}
+		}
+	}
+}
