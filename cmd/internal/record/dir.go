@@ -42,8 +42,6 @@ type Dir struct {
 	Nights Nights
 	// SearchPage, if set, renders the page of a search. It must not call methods of the Dir.
 	SearchPage func(io.Writer, Result) error
-	// Turn, if set, is held by the callers of [Dir.Run], which releases it while the attempt runs and is examined.
-	Turn sync.Locker
 
 	unlock func() error
 
@@ -293,8 +291,31 @@ func (d *Dir) Begin(a Attempt, below string, args []string) (Attempt, error) {
 // Run runs an attempt that has begun, for at most limit, and records its end. It returns the ended attempt and its
 // process, even with an error, which says that the record could not be written.
 func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Duration) (Attempt, child.Ended, error) {
+	return d.End(ctx, d.Await(ctx, a, args, limit))
+}
+
+// An Unrecorded attempt has ended, but the record does not have its end yet.
+type Unrecorded struct {
+	attempt  Attempt
+	evidence evidence
+	process  process
+}
+
+// Await is the first half of [Dir.Run]: it runs and examines an attempt. It changes nothing in the Dir.
+func (d *Dir) Await(ctx context.Context, a Attempt, args []string, limit time.Duration) Unrecorded {
 	dir := filepath.Join(d.Path, a.Dir)
-	a, e, p := d.await(ctx, a, args, limit)
+	p := observe(ctx, d.System, dir, args, limit)
+
+	e := examine(ctx, d.System, dir)
+	a = d.job().Plan.conclude(ctx, d.System, d.Path, a, e, &p)
+	a.End.Took = time.Since(a.Started)
+	return Unrecorded{a, e, p}
+}
+
+// End is the second half of [Dir.Run].
+func (d *Dir) End(ctx context.Context, u Unrecorded) (Attempt, child.Ended, error) {
+	a, e, p := u.attempt, u.evidence, u.process
+	dir := filepath.Join(d.Path, a.Dir)
 	if e.results != nil {
 		p.Summary = &e.results.Summary
 	}
@@ -316,21 +337,6 @@ func (d *Dir) Run(ctx context.Context, a Attempt, args []string, limit time.Dura
 	}
 	d.writeReport(ctx, a)
 	return a, p.Ended, err
-}
-
-// await runs an attempt, and returns it with its end. It changes nothing in the Dir.
-func (d *Dir) await(ctx context.Context, a Attempt, args []string, limit time.Duration) (Attempt, evidence, process) {
-	if d.Turn != nil {
-		d.Turn.Unlock()
-		defer d.Turn.Lock()
-	}
-	dir := filepath.Join(d.Path, a.Dir)
-	p := observe(ctx, d.System, dir, args, limit)
-
-	e := examine(ctx, d.System, dir)
-	a = d.job().Plan.conclude(ctx, d.System, d.Path, a, e, &p)
-	a.End.Took = time.Since(a.Started)
-	return a, e, p
 }
 
 // observe runs a process for at most limit.

@@ -21,11 +21,22 @@ type Tries struct {
 	Attempt record.Attempt
 	Below   string
 	Limit   time.Duration
+	// Owner, if set, calls a function in the only goroutine that may change or read Dir, and waits for it.
+	Owner func(func())
 
 	// begun has the attempts by their paths, and needed those that the job's outputs may name.
 	begun  map[string]record.Attempt
 	needed map[string]bool
 	last   int // the number of the latest one
+}
+
+// withDir calls a function that uses the directory.
+func (t *Tries) withDir(use func() error) (err error) {
+	if t.Owner == nil {
+		return use()
+	}
+	t.Owner(func() { err = use() })
+	return err
 }
 
 // Begin implements [reproducer.Runner].
@@ -34,7 +45,11 @@ func (t *Tries) Begin(args []string) (string, error) {
 		t.begun = map[string]record.Attempt{}
 		t.needed = map[string]bool{}
 	}
-	a, err := t.Dir.Begin(t.Attempt, t.Below, args)
+	var a record.Attempt
+	err := t.withDir(func() (err error) {
+		a, err = t.Dir.Begin(t.Attempt, t.Below, args)
+		return err
+	})
 	dir := filepath.Join(t.Dir.Path, a.Dir)
 	t.begun[dir] = a
 	t.last = a.Number
@@ -42,13 +57,16 @@ func (t *Tries) Begin(args []string) (string, error) {
 }
 
 // Run implements [reproducer.Runner]. It publishes the result if the try adds to it.
-func (t *Tries) Run(ctx context.Context, dir string, args []string) (child.Ended, error) {
-	a, end, err := t.Dir.Run(ctx, t.begun[dir], args, t.Limit)
-	t.begun[dir] = a
-	t.needed[dir] = isEvidence(t.Dir.Job(), a)
-	if err == nil && t.needed[dir] {
-		err = t.Dir.Publish()
-	}
+func (t *Tries) Run(ctx context.Context, dir string, args []string) (end child.Ended, err error) {
+	ended := t.Dir.Await(ctx, t.begun[dir], args, t.Limit)
+	err = t.withDir(func() (err error) {
+		t.begun[dir], end, err = t.Dir.End(ctx, ended)
+		t.needed[dir] = isEvidence(t.Dir.Job(), t.begun[dir])
+		if err != nil || !t.needed[dir] {
+			return err
+		}
+		return t.Dir.Publish()
+	})
 	return end, err
 }
 
@@ -57,7 +75,7 @@ func (t *Tries) Discard(dir string) error {
 	if t.needed[dir] {
 		return nil
 	}
-	return t.Dir.Discard(t.begun[dir])
+	return t.withDir(func() error { return t.Dir.Discard(t.begun[dir]) })
 }
 
 // isEvidence reports whether an attempt is the first with one of its violations, or among the first with an exit.
@@ -111,5 +129,5 @@ func (t *Tries) Shrink(
 			remark.Text = fmt.Sprintf("Its reproducer showed it in %s.", result.Rate)
 		}
 	}
-	return result, remark, t.Dir.AddRemark(remark)
+	return result, remark, t.withDir(func() error { return t.Dir.AddRemark(remark) })
 }

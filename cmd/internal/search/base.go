@@ -38,43 +38,43 @@ const (
 	baseDir = "base"
 )
 
-// compare tries the base for each finding that it has not been tried for. It first waits for the comparison of
-// another worker, whose answer may excuse the caller's finding.
-func (s *state) compare(ctx context.Context) error {
-	for s.comparing {
-		s.compared.Wait()
-	}
-	s.comparing = true
-	defer func() {
-		s.comparing = false
-		s.compared.Broadcast()
-	}()
+// A baseTrial asks whether the base has some findings of the run in dir. Without a reproducer, it repeats that run.
+type baseTrial struct {
+	dir        string
+	sought     []string
+	reproducer *reproducer.Reproducer
+}
 
-	for s.Base != nil {
-		a, signatures := s.untried()
-		if signatures == nil {
-			break
-		}
-		if err := s.dir.Publish(); err != nil { // the build may take minutes
-			return err
-		}
+// awaitsBase reports whether the base has yet to answer for a finding.
+func (s *state) awaitsBase() bool {
+	_, signatures := s.untried()
+	return s.baseIsBusy || signatures != nil
+}
 
-		s.say("building and trying the base %s for %s", s.Base.Name, strings.Join(signatures, ", "))
-		run, seeded, err := s.openRun(a.Dir, signatures[0])
-		if err != nil {
-			err = s.remarkOnBase(signatures, reproducer.Answer{Why: err.Error()})
-		} else {
-			err = s.tryBase(ctx, run, run.Ways(seeded), signatures)
-		}
-		if err != nil {
-			return err
-		}
+// baseJob returns a job that tries the base, or nil. The base gets each finding once, and then each new reproducer.
+func (s *state) baseJob(ctx context.Context) (job, error) {
+	a, signatures := s.untried()
+	switch {
+	case s.baseIsBusy, signatures == nil && len(s.forBase) == 0:
+		return nil, nil
+	case signatures == nil:
+		next := s.forBase[0]
+		s.forBase = s.forBase[1:]
+		return s.tryBase(ctx, next), nil
 	}
-	return nil
+
+	if err := s.dir.Publish(); err != nil { // the build may take minutes
+		return nil, err
+	}
+	s.say("building and trying the base %s for %s", s.Base.Name, strings.Join(signatures, ", "))
+	return s.tryBase(ctx, baseTrial{dir: a.Dir, sought: signatures}), nil
 }
 
 // untried returns the first attempt with findings for which the base has not been tried, and their signatures.
 func (s *state) untried() (_ record.Attempt, signatures []string) {
+	if s.Base == nil {
+		return record.Attempt{}, nil
+	}
 	job := s.dir.Job()
 	tried := job.InBase()
 	for _, r := range job.Remarks {
@@ -92,30 +92,50 @@ func (s *state) untried() (_ record.Attempt, signatures []string) {
 	return record.Attempt{}, nil
 }
 
-// tryBase tries some ways to show the first of a run's findings with the server of the base, and records the answer.
-func (s *state) tryBase(ctx context.Context, run *reproducer.Run, ways []reproducer.Reproducer, sought []string) error {
-	if err := errors.Join(s.Base.Prepare(ctx), os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755)); err != nil {
-		return s.remarkOnBase(sought, reproducer.Answer{Why: err.Error()})
+// tryBase returns the job that makes a trial, and records the answer.
+func (s *state) tryBase(ctx context.Context, trial baseTrial) job {
+	s.baseIsBusy = true
+	return func() func() error {
+		answer, err := s.askBase(ctx, trial)
+		return func() error {
+			s.baseIsBusy = false
+			if err != nil {
+				return err
+			}
+			return errors.Join(s.remarkOnBase(trial.sought, answer), s.save())
+		}
+	}
+}
+
+// askBase tries to show the first finding of a trial with the server of the base.
+func (s *state) askBase(ctx context.Context, trial baseTrial) (reproducer.Answer, error) {
+	run, seeded, err := s.openRun(trial.dir, trial.sought[0])
+	if err == nil {
+		err = errors.Join(s.Base.Prepare(ctx), os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755))
+	}
+	if err != nil {
+		return reproducer.Answer{Why: err.Error()}, nil //nolint:nilerr // the finding then stays, with this reason
+	}
+	ways := run.Ways(seeded)
+	if trial.reproducer != nil {
+		ways = []reproducer.Reproducer{*trial.reproducer}
 	}
 
 	tester := s.Shrinker.Tester
 	tester.Exact = true // the base excuses only the signatures that it shows
 	tester.Pin = append(slices.Clip(s.Base.Pin), reproducer.WholeLoad)
 	attempt := record.Attempt{Role: record.OfBase, Ignored: run.Avoided()}
-	tester.Runner = &repeats.Tries{Dir: s.dir, Attempt: attempt, Below: baseDir, Limit: 2 * s.Longest}
+	tester.Runner = &repeats.Tries{Dir: s.dir, Attempt: attempt, Below: baseDir, Limit: 2 * s.Longest, Owner: s.inOwner}
 	most := baseTries
 	if rate := ways[0].Rate; rate.Hits > 0 {
 		most = min(rate.Needed(), 2*baseTries)
 	}
 
 	answer, err := tester.Repeat(ctx, ways, most, nil)
-	switch {
-	case ctx.Err() != nil:
-		answer = reproducer.Answer{Why: "the search was interrupted"}
-	case err != nil:
-		return err
+	if ctx.Err() != nil {
+		return reproducer.Answer{Why: "the search was interrupted"}, nil
 	}
-	return s.remarkOnBase(sought, answer)
+	return answer, err
 }
 
 // remarkOnBase records what the base has shown of some findings.

@@ -80,8 +80,8 @@ func (s Search) readLedger(last record.Record) (l *ledger.Ledger, damage, err er
 	return l, damage, nil
 }
 
-// start records the plan, sets a damaged ledger aside, and replaces the outputs of the last search.
-func (s *state) start(ctx context.Context, damage error) error {
+// recordPlan records the plan, sets a damaged ledger aside, and replaces the outputs of the last search.
+func (s *state) recordPlan(ctx context.Context, damage error) error {
 	name := record.SearchPrefix + s.Target
 	runs := reports.Outcome{
 		Name: record.RunsClass, Class: record.RunsClass, Suite: name, Expect: string(reports.ExpectValid),

@@ -107,7 +107,7 @@ const (
 // state is a search in progress.
 type state struct {
 	Search
-	workers
+	jobs
 	dir      *record.Dir
 	ledger   *ledger.Ledger
 	coverage coverage.Sum
@@ -129,8 +129,13 @@ type state struct {
 	knownBugs []string
 	// running and shrinking are the time that all jobs have spent on runs and on making reproducers.
 	running, shrinking time.Duration
-	// pending has the oldest finding first.
+	// unconcluded has the runs that have ended, and from which the search has not learned yet.
+	unconcluded []endedRun
+	// pending has the findings to shrink, the oldest first.
 	pending []pending
+	// forBase has the new reproducers that the base has not had yet. baseIsBusy is set while a job tries the base.
+	forBase    []baseTrial
+	baseIsBusy bool
 	// unpaired has the runs whose seeds the base has not had yet.
 	unpaired []seeded
 	// mostEpisodes has the most episodes of each tolerated finding in one run.
@@ -149,7 +154,7 @@ func (s Search) Run(ctx context.Context) (reports.Suite, error) {
 	}
 	defer st.dir.Close()
 
-	if err = st.start(ctx, damage); err == nil {
+	if err = st.recordPlan(ctx, damage); err == nil {
 		err = errors.Join(st.search(ctx), st.saveLedger())
 	}
 	return st.dir.Finish(ctx, err, s.Show).Suite, nil
@@ -161,10 +166,6 @@ func (s *state) search(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	s.turn.Lock()
-	defer s.turn.Unlock()
-	s.dir.Turn = &s.turn
-	s.compared.L = &s.turn
 
 	s.began = time.Now()
 	s.mostEpisodes = map[string]int{}
@@ -174,10 +175,7 @@ func (s *state) search(ctx context.Context) (err error) {
 		}
 	}
 
-	if err := s.compare(ctx); err != nil { // for the findings of repeats, and of a killed search
-		return err
-	}
-	if err := s.runWorkers(ctx); err != nil {
+	if err := s.runJobs(ctx); err != nil {
 		return err
 	}
 	if err := s.compareCoverage(); err != nil {
@@ -200,28 +198,38 @@ func (s *state) hasTimeToRun() bool {
 	return s.begun == 0 || s.elapsed()+s.usualRun() <= s.Budget
 }
 
-// step makes one run, and publishes the result.
-func (s *state) step(ctx context.Context) (run Run, err error) {
+// An endedRun has its end in the record, but lacks the fields of [Run] that follow from it.
+type endedRun struct {
+	Run
+	attempt record.Attempt
+}
+
+// runJob chooses the next run, and returns the job that makes it.
+func (s *state) runJob(ctx context.Context) (job, error) {
 	a, args, err := s.begin()
 	if err != nil {
-		return run, err
+		return nil, err
 	}
-	run.Args = args
-	if a, run.Ended, err = s.dir.Run(ctx, a, slices.Concat(args, s.Pin), s.Longest); err != nil {
-		return run, err
-	}
-	s.running += a.End.Took
-	if len(a.End.Violations) > 0 { // other runs need not wait for a comparison
-		if err := s.compare(ctx); err != nil {
-			return run, err
+	return func() func() error {
+		ended := s.dir.Await(ctx, a, slices.Concat(args, s.Pin), s.Longest)
+		return func() error {
+			a, process, err := s.dir.End(ctx, ended)
+			if err == nil {
+				s.running += a.End.Took
+				s.unconcluded = append(s.unconcluded, endedRun{Run{Ended: process, Args: args}, a})
+			}
+			return err
 		}
-	}
+	}, nil
+}
 
+// conclude learns from a run, keeps or removes its directory, and publishes the result.
+func (s *state) conclude(run *Run, a record.Attempt) (err error) {
 	run.End = a.End.Without(s.dir.Job().InBase())
 	if run.End.Status != reports.NotRun {
-		s.learn(&run)
+		s.learn(run)
 		if s.Ended != nil {
-			s.Ended(run)
+			s.Ended(*run)
 		}
 	}
 
@@ -230,7 +238,7 @@ func (s *state) step(ctx context.Context) (run Run, err error) {
 	} else {
 		err = s.dir.Discard(a)
 	}
-	return run, errors.Join(err, s.save())
+	return errors.Join(err, s.save())
 }
 
 // isEvidence notes a run, and reports whether the outputs may name it. own is its end without the base's violations.

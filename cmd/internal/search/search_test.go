@@ -226,7 +226,7 @@ func TestARunWithTheRaceDetectorTakesNoTurnOfASize(t *testing.T) {
 	require.NoError(t, err)
 	defer st.dir.Close()
 
-	require.NoError(t, st.start(t.Context(), damage))
+	require.NoError(t, st.recordPlan(t.Context(), damage))
 	require.NoError(t, st.search(t.Context()))
 	require.Len(t, calls(s), raceOneIn)
 	require.Equal(t, raceOneIn-1, st.sizes.runs)

@@ -53,7 +53,7 @@ func (s *state) seedInTurn() uint64 {
 }
 
 // nextSeed returns a seed with the cluster size that is due. A run with the race detector has a small cluster whatever
-// its seed, so it takes no size's turn.
+// its seed, so it counts for no size.
 func (s *state) nextSeed(race bool) (uint64, error) {
 	var all []candidate
 	for range sampled {

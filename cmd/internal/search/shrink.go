@@ -3,7 +3,6 @@ package search
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,17 +45,17 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 	}
 }
 
-// shrinkPending shrinks the findings that are due. Until the last runs, that keeps to its share of the time so far.
-// Otherwise one early finding would delay the first runs, which find the most.
-func (s *state) shrinkPending(ctx context.Context, last bool) error {
+// shrinkJob returns a job that shrinks the next finding, or nil if none is due. Until the last runs, shrinking keeps to
+// its share of the time so far. Otherwise one early finding would delay the first runs, which find the most.
+func (s *state) shrinkJob(ctx context.Context, last bool) job {
 	needed := s.Base != nil // the base may show a finding only with its reproducer
 	if s.Budget < leastBudget && !s.stopped && !needed {
 		return nil
 	}
 
-	for len(s.pending) > 0 && s.failure == nil && ctx.Err() == nil {
+	for len(s.pending) > 0 {
 		left := s.Budget - s.elapsed()
-		share := s.Budget / shrinkShare * time.Duration(s.jobs())
+		share := s.Budget / shrinkShare * time.Duration(s.maxJobs())
 		allowed := min(max(mostRuns*s.usualRun(), s.Shrinker.Budget), share-s.shrinking, left)
 		early := s.running < (shrinkShare-1)*(s.shrinking+allowed) && allowed+s.usualRun() <= left
 		if allowed < leastRuns*s.usualRun() || early && !last {
@@ -67,11 +66,8 @@ func (s *state) shrinkPending(ctx context.Context, last bool) error {
 		if s.dir.Job().InBase()[next.signature] {
 			continue
 		}
-		if err := s.shrink(ctx, next, allowed); err != nil && ctx.Err() == nil {
-			return err
-		}
-		if err := errors.Join(s.compare(ctx), s.save()); err != nil {
-			return err
+		if j := s.shrink(ctx, next, allowed); j != nil {
+			return j
 		}
 	}
 	return nil
@@ -85,8 +81,8 @@ func (s *state) openRun(dir, signature string) (run *reproducer.Run, seeded repr
 	return run, run.Seeded(s.Flags(run.Test.Options)), nil
 }
 
-// shrink makes the reproducer of a finding, and tries it on the base.
-func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) error {
+// shrink returns the job that makes the reproducer of a finding, or nil if its run cannot be read.
+func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) job {
 	run, seeded, err := s.openRun(p.dir, p.signature)
 	if err != nil {
 		s.say("%s is not shrunk: %v", p.signature, err) // the user may have moved the run
@@ -94,22 +90,28 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) er
 	}
 	s.say("shrinking %s for up to %s", p.signature, allowed.Round(time.Second))
 	began := time.Now()
+	s.shrinking += allowed // other jobs must not spend it meanwhile
 	shrinker := s.Shrinker
 	shrinker.Budget = allowed
 	shrinker.Pin = s.Pin
-	tries := repeats.Tries{Dir: s.dir, Limit: s.Longest + allowed}
-	s.shrinking += allowed // other workers must not spend it meanwhile
-	result, remark, err := tries.Shrink(ctx, shrinker, seeded, run)
-	s.shrinking += time.Since(began) - allowed
-	if err != nil || remark.Text == "" {
-		return err
-	}
+	tries := repeats.Tries{Dir: s.dir, Limit: s.Longest + allowed, Owner: s.inOwner}
 
-	s.say("%s: %s", p.signature, remark.Text)
-	if remark.Hits == 0 || s.Base == nil {
-		return nil
+	return func() func() error {
+		result, remark, err := tries.Shrink(ctx, shrinker, seeded, run)
+		return func() error {
+			s.shrinking += time.Since(began) - allowed
+			if err != nil && ctx.Err() == nil {
+				return err
+			}
+			if remark.Text != "" {
+				s.say("%s: %s", p.signature, remark.Text)
+			}
+			if remark.Hits > 0 && s.Base != nil {
+				s.forBase = append(s.forBase, baseTrial{p.dir, []string{p.signature}, &result.Reproducer})
+			}
+			return s.save()
+		}
 	}
-	return s.tryBase(ctx, run, []reproducer.Reproducer{result.Reproducer}, []string{p.signature})
 }
 
 // hasFix reports whether the checker of a signature found, in the same run, a bug that a later release fixes. Such a
