@@ -14,7 +14,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
-	"github.com/sunder-dev/sunder/nemesis/internal/scheduler"
 	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
@@ -28,48 +27,42 @@ const (
 // The kinds of the actions that stop nodes at failpoints.
 const crashAction, stopAction, failAction, powerAction = "crash-at", "stall-at", "fail-at", "lose-power-at"
 
-// newFailpoints returns the family that stops a process in the middle of an operation, so that another goroutine or the
-// restarted process sees the intermediate state. A kill at a random moment almost never hits such a place.
-func newFailpoints(g trap.Guide) Family {
-	c := trap.NewChooser(g)
-	return newFamily(Family{
-		About:  "crash, stall or return an error at a failpoint in the server's code",
-		Shapes: []string{crashVariant, stallVariant, errorVariant},
-		Detail: checkPoint,
-		Aims:   anyNodes,
-		Weight: 3,
-		Deeds: fault.ActionKinds{
-			crashAction: nodeAction(fault.ActionKind{
-				About: "kill nodes when they reach a failpoint, and restart them",
-				Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint},
-				Asks:  []capability.Name{capability.Failpoints},
-			}, func(nodes []string, s trap.StopSettings) (history.Impact, error) {
-				return s.Impact(history.Impact{Down: nodes})
-			}, c.CrashAt),
-			stopAction: nodeAction(fault.ActionKind{
-				About:     "hold the first goroutine that reaches a failpoint for a while",
-				Needs:     []capability.Name{capability.NodeFailpoint},
-				Asks:      []capability.Name{capability.Failpoints},
-				Operation: true, // the stall ends by itself
-			}, func(_ []string, s trap.StopSettings) (history.Impact, error) {
-				if s.For == 0 {
-					return history.Impact{}, errors.New(`the action needs "for", the duration of the stall`)
-				}
-				return s.Impact(history.Impact{Held: true})
-			}, c.StopAt),
-			failAction: nodeAction(fault.ActionKind{
-				About: "return an error at a failpoint, then kill and restart the nodes",
-				Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint},
-				Asks:  []capability.Name{capability.Failpoints},
-			}, func(nodes []string, s trap.StopSettings) (history.Impact, error) {
-				return s.Impact(history.Impact{Down: nodes, Disk: nodes}) // these are storage errors, so the server may exit
-			}, c.FailAt),
-		},
-		hints: scheduler.Hints{Guide: &g},
-	}, chooseFailpoint)
-}
-
-func chooseFailpoint(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
+// failpoints stops a process in the middle of an operation, so that another goroutine or the restarted process sees the
+// intermediate state. A kill at a random moment almost never hits such a place.
+var failpoints = newFamily(Family{
+	About:  "crash, stall or return an error at a failpoint in the server's code",
+	Shapes: []string{crashVariant, stallVariant, errorVariant},
+	Detail: checkPoint,
+	Aims:   anyNodes,
+	Weight: 3,
+	Deeds: fault.ActionKinds{
+		crashAction: nodeAction(fault.ActionKind{
+			About: "kill nodes when they reach a failpoint, and restart them",
+			Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint},
+			Asks:  []capability.Name{capability.Failpoints},
+		}, func(nodes []string, s trap.StopSettings) (history.Impact, error) {
+			return s.Impact(history.Impact{Down: nodes})
+		}, trap.CrashAt),
+		stopAction: nodeAction(fault.ActionKind{
+			About:     "hold the first goroutine that reaches a failpoint for a while",
+			Needs:     []capability.Name{capability.NodeFailpoint},
+			Asks:      []capability.Name{capability.Failpoints},
+			Operation: true, // the stall ends by itself
+		}, func(_ []string, s trap.StopSettings) (history.Impact, error) {
+			if s.For == 0 {
+				return history.Impact{}, errors.New(`the action needs "for", the duration of the stall`)
+			}
+			return s.Impact(history.Impact{Held: true})
+		}, trap.StopAt),
+		failAction: nodeAction(fault.ActionKind{
+			About: "return an error at a failpoint, then kill and restart the nodes",
+			Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint},
+			Asks:  []capability.Name{capability.Failpoints},
+		}, func(nodes []string, s trap.StopSettings) (history.Impact, error) {
+			return s.Impact(history.Impact{Down: nodes, Disk: nodes}) // these are storage errors, so the server may exit
+		}, trap.FailAt),
+	},
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")
 	// Errors are never chosen at random, because many releases have no failpoint that can return one.
 	variants := []string{crashVariant, stallVariant}
@@ -79,42 +72,36 @@ func chooseFailpoint(r *rand.Rand, v fault.View, variant, sel string) *fault.Fau
 	variant, sel = random.Or(r, variant, variants), random.Or(r, sel, anyNodes)
 	kind := map[string]string{crashVariant: crashAction, stallVariant: stopAction, errorVariant: failAction}[variant]
 	return nodeFault("failpoint", variant, sel, running(r, v, sel), kind, randomPoint(r, v, variant, detail))
-}
+})
 
-// newFailpointPower returns the family that cuts the power at a failpoint, such as between two writes of which only one
-// is synced. It is a separate family because, unlike the other failpoint faults, it needs simulated disks.
-func newFailpointPower(g trap.Guide) Family {
-	c := trap.NewChooser(g)
-	return newFamily(Family{
-		About:  "simulate a power failure at a failpoint in the server's code",
-		Shapes: []string{lostVariant, tornVariant, metadataVariant, tornMetadataVariant},
-		Detail: checkPoint,
-		Aims:   anyNodes,
-		Deeds: fault.ActionKinds{powerAction: nodeAction(fault.ActionKind{
-			About: "kill nodes when they reach a failpoint, and drop their unsynced writes",
-			Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint, capability.NodeDisk},
-			Asks:  []capability.Name{capability.Failpoints},
-		}, func(nodes []string, s pointPowerSettings) (history.Impact, error) {
-			if err := s.check(); err != nil {
-				return history.Impact{}, err
-			}
-			return s.Impact(history.Impact{Down: nodes})
-		}, func(ctx context.Context, in *fault.Injection, nodes []string, s pointPowerSettings) error {
-			if err := c.CrashAt(ctx, in, nodes, s.StopSettings); err != nil {
-				return err
-			}
-			return loseUnsynced(in, nodes, s.powerSettings)
-		})},
-		hints: scheduler.Hints{Guide: &g},
-	}, chooseFailpointPower)
-}
-
-func chooseFailpointPower(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
+// failpointPower is a power failure at a failpoint, such as between two writes of which only one is synced. It is a
+// separate family because, unlike the other failpoint faults, it needs simulated disks.
+var failpointPower = newFamily(Family{
+	About:  "simulate a power failure at a failpoint in the server's code",
+	Shapes: []string{lostVariant, tornVariant, metadataVariant, tornMetadataVariant},
+	Detail: checkPoint,
+	Aims:   anyNodes,
+	Deeds: fault.ActionKinds{powerAction: nodeAction(fault.ActionKind{
+		About: "kill nodes when they reach a failpoint, and drop their unsynced writes",
+		Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint, capability.NodeDisk},
+		Asks:  []capability.Name{capability.Failpoints},
+	}, func(nodes []string, s pointPowerSettings) (history.Impact, error) {
+		if err := s.check(); err != nil {
+			return history.Impact{}, err
+		}
+		return s.Impact(history.Impact{Down: nodes})
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, s pointPowerSettings) error {
+		if err := trap.CrashAt(ctx, in, nodes, s.StopSettings); err != nil {
+			return err
+		}
+		return loseUnsynced(in, nodes, s.powerSettings)
+	})},
+}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant, detail, _ := strings.Cut(variant, ":")
 	variant, sel = random.Or(r, variant, powerVariants(v)), random.Or(r, sel, anyNodes)
 	settings := pointPowerSettings{randomPoint(r, v, crashVariant, detail), randomPower(r, v, variant)}
 	return nodeFault("failpoint-power", variant, sel, running(r, v, sel), powerAction, settings)
-}
+})
 
 type pointPowerSettings struct {
 	trap.StopSettings

@@ -88,7 +88,7 @@ func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster.Cluster) {
 		done := make(chan error)
 		go func() {
-			done <- trap.NewChooser(trap.Guide{}).CrashAt(t.Context(), c.NewInjection(), []string{"n2"}, trap.StopSettings{For: fault.Duration(time.Second)})
+			done <- trap.CrashAt(t.Context(), c.NewInjection(), []string{"n2"}, trap.StopSettings{For: fault.Duration(time.Second)})
 		}()
 		synctest.Wait()
 		require.NoError(t, c.NewInjection().Hold(t.Context(), killed, "n2"))

@@ -37,7 +37,7 @@ func newFreeze(g trap.Guide) Family {
 				Waits: true,
 			}, func(nodes []string, s trap.StallSettings) (history.Impact, error) { return s.Impact(nodes) }, c.Stall),
 		},
-		hints: scheduler.Hints{Guide: &g},
+		hints: scheduler.Hints{Counts: g.Counts},
 	}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 		if slices.Contains(v.Avoid, target.StalledGoroutines) {
 			return nil

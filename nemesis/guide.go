@@ -1,51 +1,75 @@
 package nemesis
 
 import (
+	"context"
+	"encoding/json"
 	"maps"
 
+	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // Continue returns families with which the scheduler "search" prefers what earlier runs have tried least. The counts
 // should come from [Tried.RecordInside].
 func (all Families) Continue(tried Tried) Families {
-	counts := tried.counts()
-	return all.guided(func(g *trap.Guide) { g.Counts = counts })
+	continued := maps.Clone(all)
+	if _, ok := all["freeze"]; ok {
+		continued["freeze"] = newFreeze(trap.Guide{Counts: tried.counts()})
+	}
+	return continued
 }
 
 // StallAtRare returns families with which the scheduler "search" stalls goroutines at the blocks that earlier runs have
-// seldom passed. Passes has their counts by [failpoint.Block.Name]. Changed has lines by [failpoint.Block].File, and
-// their blocks are stalled first.
+// seldom passed. Passes has their counts by [failpoint.Block.Name]. Changed maps a [failpoint.Block].File to its
+// changed lines, whose blocks are stalled first.
 func (all Families) StallAtRare(passes map[string]uint64, changed map[string][]int) Families {
-	return all.guided(func(g *trap.Guide) {
-		g.Passes = passes
-		g.ChangedLines = changed
-	})
-}
-
-// Prefer returns families of which half of the faults at failpoints first wait for some of these, such as the ones in
-// the files that a change touches. The other half are left alone, because a change can break code far from it.
-func (all Families) Prefer(failpoints []string) Families {
-	return all.guided(func(g *trap.Guide) { g.ChangedPoints = failpoints })
-}
-
-// guided returns a copy in which the built-in actions that set traps follow a changed guide.
-func (all Families) guided(change func(*trap.Guide)) Families {
-	all = maps.Clone(all)
-	builders := map[string]func(trap.Guide) Family{
-		"failpoint": newFailpoints, "failpoint-power": newFailpointPower, "freeze": newFreeze,
+	family, ok := all["freeze"]
+	if !ok {
+		return all
 	}
-	for name, build := range builders {
-		family := all[name]
-		if family.hints.Guide == nil { // it is missing, or the user's own
+	family.Deeds = maps.Clone(family.Deeds)
+	family.Deeds[trap.StallAction] = newFreeze(trap.Guide{Passes: passes, Changed: changed}).Deeds[trap.StallAction]
+	all = maps.Clone(all)
+	all["freeze"] = family
+	return all
+}
+
+// Prefer returns families in which half of the faults at failpoints try some of the given failpoints first, such as the
+// ones in the files that a change touches. The other half are left alone, because a change can break code far from it.
+func (all Families) Prefer(failpoints []string) Families {
+	if len(failpoints) == 0 {
+		return all
+	}
+	list, _ := json.Marshal(failpoints) // strings always marshal
+	changed := maps.Clone(all)
+	for _, name := range []string{"failpoint", "failpoint-power", "freeze"} {
+		family, ok := all[name]
+		if !ok {
 			continue
 		}
-		guide := *family.hints.Guide
-		change(&guide)
-		family.hints.Guide = &guide
 		family.Deeds = maps.Clone(family.Deeds)
-		maps.Copy(family.Deeds, build(guide).Deeds)
-		all[name] = family
+		for action, kind := range family.Deeds {
+			family.Deeds[action] = withSetting(kind, "prefer", list)
+		}
+		changed[name] = family
 	}
-	return all
+	return changed
+}
+
+// withSetting returns a kind whose actions have one more setting. The history does not record it.
+func withSetting(kind fault.ActionKind, name string, value json.RawMessage) fault.ActionKind {
+	do := kind.Do
+	kind.Do = func(ctx context.Context, in *fault.Injection, a fault.Action) error {
+		own, err := fault.Settings[map[string]json.RawMessage](a)
+		if err != nil {
+			return err
+		}
+		settings := map[string]json.RawMessage{name: value}
+		maps.Copy(settings, own)
+		if a.With, err = json.Marshal(settings); err != nil {
+			return err
+		}
+		return do(ctx, in, a)
+	}
+	return kind
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
 // metadataFleet has nodes that lose twenty names, which show the seed.
@@ -106,7 +105,7 @@ func TestPowerFailuresLoseNamesWhereTheyCan(t *testing.T) {
 			Nodes: node.Names(3), Up: node.Names(3), Can: c.can,
 			Avoid: []string{target.LateAnswers, target.LostName + "*.db"},
 		}
-		for _, family := range []Family{power, newFailpointPower(trap.Guide{})} {
+		for _, family := range []Family{power, failpointPower} {
 			require.False(t, family.Unsafe)
 			chosen := map[string]bool{}
 			for range 50 {
@@ -127,7 +126,7 @@ func TestPowerFailuresLoseNamesWhereTheyCan(t *testing.T) {
 }
 
 func TestMalformedPatternsToKeepAreRefused(t *testing.T) {
-	for kind, family := range map[string]Family{"lose-power": power, "lose-power-at": newFailpointPower(trap.Guide{})} {
+	for kind, family := range map[string]Family{"lose-power": power, "lose-power-at": failpointPower} {
 		for _, pattern := range []string{"[", "snap/*.db"} {
 			_, err := family.Deeds[kind].Takes(fault.Action{
 				Kind: kind, Nodes: []string{"n1"}, With: fmt.Appendf(nil, `{"metadata":true,"keep":[%q]}`, pattern),

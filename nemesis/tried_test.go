@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"testing"
@@ -95,15 +96,16 @@ func TestStoredCountsSurviveTheirTypedForm(t *testing.T) {
 	require.Equal(t, stored, again)
 }
 
-func TestEachGuideKeepsTheOthers(t *testing.T) {
-	all := Default()
-	all["failpoint-power"] = Family{About: "the user's own"}
-	tried, passes := Tried{"compact": {"p": {"*": 1}}}, map[string]uint64{"b": 1}
-	guided := all.Prefer([]string{"p"}).StallAtRare(passes, nil).Continue(tried)
+func TestGuidanceKeepsAUsersOwnAction(t *testing.T) {
+	var got trap.StopSettings
+	own := Default()["failpoint"]
+	own.Deeds = fault.ActionKinds{crashAction: {Do: func(_ context.Context, _ *fault.Injection, a fault.Action) (err error) {
+		got, err = fault.Settings[trap.StopSettings](a)
+		return err
+	}}}
+	guided := Families{"failpoint": own}.Continue(Tried{}).StallAtRare(nil, nil).Prefer([]string{"p"}).Prefer(nil)
 
-	want := trap.Guide{Counts: tried.counts(), Passes: passes, ChangedPoints: []string{"p"}}
-	require.Equal(t, &want, guided["freeze"].hints.Guide)
-	require.Equal(t, &want, guided["failpoint"].hints.Guide)
-	require.Nil(t, guided["failpoint-power"].Deeds)
-	require.Zero(t, *all["freeze"].hints.Guide, "the original stays")
+	require.Len(t, guided.Deeds(), 1)
+	require.NoError(t, guided.Deeds()[crashAction].Do(t.Context(), nil, fault.Action{With: []byte(`{"draw":7}`)}))
+	require.Equal(t, trap.StopSettings{Draw: 7, Prefer: []string{"p"}}, got)
 }

@@ -22,10 +22,10 @@ func TestFailoversOutlastTheTimeLimit(t *testing.T) {
 func TestASearchAndItsReplayOutlastTheTimeLimit(t *testing.T) {
 	require.Contains(t, requireExit(t, child.Valid, "run", "--profile=search", "--dry-run"), "for at least 30s")
 	schedule := writeFile(t, "schedule.json", `{"version": 1, "nodes": ["n1", "n2", "n3"], "faults": [
-{"lane": "search", "at": "33s", "for": "2s",
+{"lane": "search", "at": "33s", "for": "20s",
 "fault": {"family": "kill", "nodes": ["n2"], "deeds": [{"deed": "kill", "nodes": ["n2"]}]}}]}`)
 	replay := []string{"run", "--dry-run", "--schedule", schedule}
-	require.Contains(t, requireExit(t, child.Valid, replay...), "for 38s")
+	require.Contains(t, requireExit(t, child.Valid, replay...), "for 56s")
 	require.Contains(t, requireExit(t, child.Valid, append(replay, "--time-limit=10s")...), "for 10s")
 }
 

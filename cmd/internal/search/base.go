@@ -34,7 +34,7 @@ type Base struct {
 const (
 	// baseTries is how many runs the base gets to show a finding that has no reproducer yet.
 	baseTries = 4
-	// baseDir has those of them that showed a signature first.
+	// baseDir keeps the base's first run with each signature.
 	baseDir = "base"
 )
 
@@ -75,16 +75,16 @@ func (s *state) untried() (_ record.Attempt, signatures []string) {
 	if s.Base == nil {
 		return record.Attempt{}, nil
 	}
-	job := s.dir.Job()
-	tried := job.InBase()
-	for _, r := range job.Remarks {
-		tried[r.Signature] = tried[r.Signature] || r.Role == record.OfBase
+	recorded := s.dir.Job()
+	answered := recorded.InBase() // the base has shown these signatures, and a remark explains the others
+	for _, r := range recorded.Remarks {
+		answered[r.Signature] = answered[r.Signature] || r.Role == record.OfBase
 	}
-	for _, a := range job.Attempts {
+	for _, a := range recorded.Attempts {
 		if a.End == nil {
 			continue
 		}
-		signatures = slices.DeleteFunc(a.End.Signatures(), func(signature string) bool { return tried[signature] })
+		signatures = slices.DeleteFunc(a.End.Signatures(), func(signature string) bool { return answered[signature] })
 		if len(signatures) > 0 {
 			return a, signatures
 		}
@@ -126,23 +126,24 @@ func (s *state) askBase(ctx context.Context, trial baseTrial) (reproducer.Answer
 	tester.Pin = append(slices.Clip(s.Base.Pin), reproducer.WholeLoad)
 	attempt := record.Attempt{Role: record.OfBase, Ignored: run.Avoided()}
 	tester.Runner = &repeats.Tries{Dir: s.dir, Attempt: attempt, Below: baseDir, Limit: 2 * s.Longest, Owner: s.inOwner}
-	most := baseTries
+	maxTries := baseTries
 	if rate := ways[0].Rate; rate.Hits > 0 {
-		most = min(rate.Needed(), 2*baseTries)
+		maxTries = min(rate.Needed(), 2*baseTries)
 	}
 
-	answer, err := tester.Repeat(ctx, ways, most, nil)
+	answer, err := tester.Repeat(ctx, ways, maxTries, nil)
 	if ctx.Err() != nil {
 		return reproducer.Answer{Why: "the search was interrupted"}, nil
 	}
 	return answer, err
 }
 
-// remarkOnBase records what the base has shown of some findings.
+// remarkOnBase records the base's answer for some findings. A finding that the base has shown is excused by that run,
+// and no output shows its remark. So each text explains why a finding is not excused.
 func (s *state) remarkOnBase(signatures []string, t reproducer.Answer) error {
 	text := fmt.Sprintf("The base %s did not show it in %s.", s.Base.Name, prose.Count(t.Clean, "run"))
 	switch {
-	case t.Verdict == reproducer.NotReproduced:
+	case t.Verdict == reproducer.NotReproduced: // Why counts its clean tries
 		text = fmt.Sprintf("The base %s had %s.", s.Base.Name, t.Why)
 	case t.Verdict == reproducer.Reproduced:
 		text = fmt.Sprintf("The base %s showed it only with faults that the search avoids.", s.Base.Name)
@@ -158,40 +159,40 @@ func (s *state) remarkOnBase(signatures []string, t reproducer.Answer) error {
 	return nil
 }
 
-// seeded is an attempt of the change, and its seed.
-type seeded struct {
+// A seededRun is the number of an attempt of the change, and its seed.
+type seededRun struct {
 	number int
 	seed   uint64
 }
 
-// compareRates gives the base the seeds of this search, until no tolerated finding can be much rarer there. They keep
-// their order: choosing the runs that had a finding would make any base look better.
+// compareRates gives the base the seeds of this search, until it is clear whether the change has made a tolerated
+// finding more frequent. The seeds keep their order: choosing the runs with a finding would favour any base.
 func (s *state) compareRates(ctx context.Context) error {
 	if s.FailFast && s.dir.Result().Worst() == reports.Failed {
 		return nil
 	}
 	for i := 0; i < len(s.unpaired) && ctx.Err() == nil; i++ {
-		all, open := s.dir.Job().Tolerated()
-		if len(open) == 0 {
+		all, undecided := s.dir.Job().Tolerated()
+		if len(undecided) == 0 {
 			return nil
 		}
 		s.say("trying the base %s with the seed of run %d, to compare how often it shows %s",
-			s.Base.Name, i+1, strings.Join(open, ", "))
+			s.Base.Name, i+1, strings.Join(undecided, ", "))
 		if i == 0 {
 			if err := errors.Join(s.dir.Publish(), s.Base.Prepare(ctx)); err != nil {
 				return fmt.Errorf("compare tolerated findings with the base %s: %w", s.Base.Name, err)
 			}
 		}
 
-		if err := s.runTwin(ctx, s.unpaired[i], all); err != nil {
+		if err := s.runBaseWithSeed(ctx, s.unpaired[i], all); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// runTwin runs the base with the seed of a run. Its directory stays only if it has shown a further violation.
-func (s *state) runTwin(ctx context.Context, run seeded, sought []string) error {
+// runBaseWithSeed runs the base with the seed of a run. Its directory stays only if it has shown a further violation.
+func (s *state) runBaseWithSeed(ctx context.Context, run seededRun, sought []string) error {
 	if err := os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755); err != nil {
 		return err
 	}

@@ -59,6 +59,9 @@ func (s *state) nextJob(ctx context.Context) (job, error) {
 		return next, err
 	}
 
+	if s.active+len(s.unconcluded) > s.maxJobs() { // a waiting run keeps its place, and one of them lends it to the base
+		return nil, nil
+	}
 	mayRun := !s.stopped && s.hasTimeToRun()
 	if next := s.shrinkJob(ctx, !mayRun); next != nil || !mayRun {
 		return next, nil
@@ -92,7 +95,7 @@ func (s *state) inOwner(enter func()) {
 func (s *state) learnFromRuns() (err error) {
 	var waiting []endedRun
 	for _, run := range s.unconcluded {
-		if len(run.attempt.End.Violations) > 0 && s.awaitsBase() {
+		if len(run.attempt.End.Violations) > 0 && s.awaitsBase() && s.failure == nil {
 			waiting = append(waiting, run)
 			continue
 		}

@@ -192,6 +192,22 @@ func TestJobsWaitForTheAnswerOfTheBase(t *testing.T) {
 	})
 }
 
+func TestRunsThatWaitForTheBaseKeepTheirPlaces(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, sys := withJobs(t, "log/a", "log/a", "log/a")
+		s = withBase(s, nil)
+		s.Base.Prepare = func(context.Context) error {
+			time.Sleep(5 * time.Minute)
+			synctest.Wait()
+			require.Len(t, sys.Calls, 3, "no run begins while all three wait")
+			s.Base.Prepare = func(context.Context) error { return nil }
+			return nil
+		}
+		finish(t, s)
+		require.Greater(t, len(sys.Calls), 4)
+	})
+}
+
 func TestAFailedWriteStopsAllJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, sys := withJobs(t)

@@ -137,7 +137,7 @@ type state struct {
 	forBase    []baseTrial
 	baseIsBusy bool
 	// unpaired has the runs whose seeds the base has not had yet.
-	unpaired []seeded
+	unpaired []seededRun
 	// mostEpisodes has the most episodes of each tolerated finding in one run.
 	mostEpisodes map[string]int
 }
@@ -275,7 +275,7 @@ func (s *state) begin() (a record.Attempt, args []string, err error) {
 		return a, nil, err
 	}
 	if s.Base != nil && !race {
-		s.unpaired = append(s.unpaired, seeded{a.Number, seed})
+		s.unpaired = append(s.unpaired, seededRun{a.Number, seed})
 	}
 
 	flag, err := s.copyLedger(a)

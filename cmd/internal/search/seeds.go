@@ -21,30 +21,30 @@ type candidate struct {
 // sizes gives each cluster size the share of runs that the profile intends. A search has too few runs to leave that to
 // chance.
 type sizes struct {
-	offered, run map[string]int // seeds and runs, by size
-	seeds, runs  int
+	seedsBySize, runsBySize map[string]int
+	seeds, runs             int
 }
 
 // next returns a candidate whose size is furthest behind its share, and counts a run of that size.
 func (s *sizes) next(all []candidate) candidate {
-	if s.offered == nil {
-		s.offered = map[string]int{}
-		s.run = map[string]int{}
+	if s.seedsBySize == nil {
+		s.seedsBySize = map[string]int{}
+		s.runsBySize = map[string]int{}
 	}
 	for _, c := range all {
-		s.offered[c.size]++
+		s.seedsBySize[c.size]++
 	}
 	s.seeds += len(all)
 	s.runs++
 	owed := func(c candidate) float64 {
-		return float64(s.runs*s.offered[c.size])/float64(s.seeds) - float64(s.run[c.size])
+		return float64(s.runs*s.seedsBySize[c.size])/float64(s.seeds) - float64(s.runsBySize[c.size])
 	}
 	due := slices.MaxFunc(all, func(a, b candidate) int { return cmp.Compare(owed(a), owed(b)) })
-	s.run[due.size]++
+	s.runsBySize[due.size]++
 	return due
 }
 
-// seedInTurn returns a random seed that gives the nemesis the turn after that of the last run. A short search that left
+// seedInTurn returns a random seed that selects the next turn of the nemesis's rotation. A short search that left
 // this to chance would often miss a whole kind of scenario. Shards begin at different turns.
 func (s *state) seedInTurn() uint64 {
 	const turns = nemesis.SearchTurns

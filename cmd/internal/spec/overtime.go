@@ -41,16 +41,17 @@ const failoverStream, searchStream = "failover", "search"
 func fitReplay(t *harness.Test) {
 	const coolDown = 2 * time.Second
 	var outlasts, searched bool
-	var end time.Duration
+	var lastStart, end time.Duration
 	for _, f := range t.Schedule.Faults {
 		if stock, ok := t.Target.(target.StockTimeoutSetter); ok && f.Lane == failoverStream {
 			stock.UseStockTimeouts()
 		}
 		outlasts = outlasts || f.Lane == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"
 		searched = searched || f.Lane == searchStream
+		lastStart = max(lastStart, time.Duration(f.At))
 		end = max(end, time.Duration(f.At+f.For))
 	}
-	if searched && end > t.TimeLimit-coolDown && end < t.TimeLimit*3/2+coolDown { // a shorter limit is meant to cut it
+	if searched && end > t.TimeLimit-coolDown && lastStart < t.TimeLimit*3/2 { // otherwise the limit is not the run's
 		outlasts = true
 	}
 	if outlasts && t.TimeLimit > 0 {

@@ -143,7 +143,7 @@ func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
 	}
 	tried[meeting("defragment", "election")] = 3
 	freeze := c.Families["freeze"]
-	freeze.Guide = &trap.Guide{Counts: trap.Counts{Meetings: tried}}
+	freeze.Counts = trap.Counts{Meetings: tried}
 	c.Families["freeze"] = freeze
 	e := enact(t, overlapsOf(t, c, ableView(3)), 1, ableView(3), true)
 	require.Equal(t, []string{"defragment", "election"}, []string{e.During, e.Then[len(e.Then)-1]})

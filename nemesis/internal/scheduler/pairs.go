@@ -51,9 +51,7 @@ func newOverlaps(c Catalogue, v fault.View) *overlaps {
 			o.seconds = append(o.seconds, op)
 		}
 	}
-	if guide := c.Families["freeze"].Guide; guide != nil {
-		o.remember(guide.Counts)
-	}
+	o.remember(c.Families["freeze"].Counts)
 	return o
 }
 

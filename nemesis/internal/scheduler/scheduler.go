@@ -42,8 +42,8 @@ type Hints struct {
 	HolderWeight int
 	// Scaled, if set, replaces New for a family whose severity must scale with the election timeout.
 	Scaled func(r *rand.Rand, v fault.View, sel string, by time.Duration) *fault.Fault
-	// Guide is set for the families that set traps.
-	Guide *trap.Guide
+	// Counts has the attempts of earlier runs. Only the family "freeze" has any.
+	Counts trap.Counts
 }
 
 // Swarm returns a random scheduler for one run.

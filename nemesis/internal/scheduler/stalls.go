@@ -40,7 +40,8 @@ func isStall(f fault.Active) bool { return f.Fault.Deeds[0].Kind == trap.StallAc
 // isWaiting reports whether a stall has not caught a goroutine yet.
 func isWaiting(f fault.Active) bool { return f.Changing && f.Since == 0 }
 
-// Finished tells the harness whether the faults may end.
+// Finished tells the harness whether the faults may end. A probe that still waits is dropped, because the harness
+// probes the healed cluster anyway.
 func (s *withStalls) Finished(v fault.View) bool { return s.inner.finished(v) }
 
 func (s *withStalls) Next(r *rand.Rand, v fault.View) fault.Move {

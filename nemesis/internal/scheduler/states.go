@@ -14,9 +14,6 @@ import (
 
 // The scenarios in this file prepare a state which load and single faults do not reach.
 
-// twoSpare is the size of the smallest cluster that can replace a member while another is away.
-const twoSpare = 5
-
 // strandedNewcomer starts a new member whose requests to join are refused for several seconds. A service's own code
 // for joining then reaches the end of its retries. Built-in servers are given their members, and do not ask.
 func strandedNewcomer(r *rand.Rand) []step {

@@ -12,8 +12,8 @@ import (
 //
 //  1. The run has one focus. In a search, its seed chooses the focus from [rotation]. [search.pursue] replaces a focus
 //     that the cluster does not allow.
-//  2. The focus and the cluster select rows of the [table]. The next scenario is always the one that has had the least
-//     time, relative to its weight.
+//  2. The focus and the cluster select rows of the [table]. The next scenario is the one that has had the least time,
+//     relative to its weight. A run with rare scenarios begins with its own third of them; see [giveHeadStart].
 //  3. Random episodes get the time that [scenarioShare] leaves, if the focus has them.
 //  4. Beside all that, a search stalls goroutines for up to twice [stalledShare] of the run.
 
@@ -89,7 +89,8 @@ const (
 	crashes                      // it has no faults other than crashes
 )
 
-// table returns the rows of all scenarios, for one cluster. Their order decides what a seed plays.
+// table returns the rows of all scenarios, for one cluster. Their order decides what a seed plays. A new scenario needs
+// a function in any file of this package, a row here, and 'make docs'.
 func table(c Catalogue, v fault.View) []row {
 	common := []focus{defaultRun, onDefault}
 	plain, mixed := []focus{defaultRun}, []focus{onDefault}
@@ -99,11 +100,12 @@ func table(c Catalogue, v fault.View) []row {
 		return !slices.ContainsFunc(families, func(name string) bool { return !c.supports(v, name) })
 	}
 	tap, probes, trims := tapped(v), v.MajorityServes, trimsLog(v)
-	large := len(v.Nodes) >= twoSpare
+	service := v.Adapt         // a target file describes it
+	large := len(v.Nodes) >= 5 // it can replace a member while another is away
 	fails := len(c.singleErrors(v)) > 0
 	watches := slices.Contains(v.Can, capability.MVCC) || slices.Contains(v.Can, capability.Await)
 	freezes := has("freeze") && !slices.Contains(v.Avoid, target.StalledGoroutines)
-	transfers := has("move-leader") && (tap || v.Adapt) // a service's own code for a new term has no tap
+	transfers := has("move-leader") && (tap || service) // a service's own code for a new term has no tap
 	away := changes{snapshots: trims, members: large && has("replace")}
 	restartsWeight, blackoutsWeight := crashWeights(c, v)
 
@@ -127,8 +129,8 @@ func table(c Catalogue, v fault.View) []row {
 		{halfHeard, common, 3, tap && has("hold-connection"), reads, 0},
 		{handOvers, common, 14, transfers, terms, 0},
 		{unheardHandOver, common, 3, transfers, reads, 0},
-		{installedSnapshot, common, 6, v.Adapt && trims, snapshots, 0},
-		{reloadedSnapshot, common, 4, v.Adapt && has("kill") && (trims || has("snapshot")), snapshots, 0},
+		{installedSnapshot, common, 6, service && trims, snapshots, 0},
+		{reloadedSnapshot, common, 4, service && has("kill") && (trims || has("snapshot")), snapshots, 0},
 
 		{splitVote, plain, 2, probes && has("hold"), progress, whole},
 		{keptLeader(c, v), plain, 10, probes, progress, whole},
@@ -149,7 +151,7 @@ func table(c Catalogue, v fault.View) []row {
 		{refusedLinks, rare, 10, has("refuse"), handlers, whole},
 		{longTail, rare, 10, has("partition", "backlog"), commits, whole},
 		{staleLeaderAndNewcomer, rare, 30, large && has("replace", "partition", "pause"), members, whole | scarce},
-		{strandedNewcomer, rare, 12, v.Adapt && has("replace", "refuse"), members, whole | scarce},
+		{strandedNewcomer, rare, 12, service && has("replace", "refuse"), members, whole | scarce},
 
 		{interruptedFollower, mishap, 4, true, progress, whole},
 		{maintenance, mishap, 3, true, progress, whole},

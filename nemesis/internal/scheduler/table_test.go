@@ -89,7 +89,9 @@ func TestTheReferenceListsTheTable(t *testing.T) {
 	}
 	stored, err := os.ReadFile(file)
 	require.NoError(t, err)
-	require.Equal(t, string(stored), page.String(), "run 'make docs'")
+	if string(stored) != page.String() {
+		t.Errorf("%s is out of date; run 'make docs'", file)
+	}
 }
 
 // commentsOfFunctions returns the comment of each function of this package on one line, without its first word.

@@ -84,7 +84,7 @@ func (c *Chooser) newProgram(profile failpoint.Profile, all points) (*program, e
 			p.weights[i] = 1
 		}
 		inBlock := func(line int) bool { return b.Line <= line && line <= b.EndLine }
-		if slices.ContainsFunc(c.guide.ChangedLines[b.File], inBlock) {
+		if slices.ContainsFunc(c.guide.Changed[b.File], inBlock) {
 			p.untried = append(p.untried, i)
 		}
 	}

@@ -67,7 +67,7 @@ func TestRarerBlocksAreChosenMoreOften(t *testing.T) {
 }
 
 func TestChangedBlocksComeFirst(t *testing.T) {
-	c := NewChooser(Guide{ChangedLines: map[string][]int{"core/kv.go": {3, 17}, "raft/raft.go": {21, 41}}})
+	c := NewChooser(Guide{Changed: map[string][]int{"core/kv.go": {3, 17}, "raft/raft.go": {21, 41}}})
 	times := timesChosen(t, c, passing(255, 255, 255, 255, 255), StallSettings{Density: 0.01, Outside: "raft"})
 	require.Equal(t, [5]int{4000}, times)
 }
@@ -81,7 +81,7 @@ func TestANamedBlockIsTheOnlyOne(t *testing.T) {
 }
 
 func TestAStallMakesItsFunctionLessLikely(t *testing.T) {
-	c := NewChooser(Guide{ChangedLines: map[string][]int{"core/kv.go": {12}}})
+	c := NewChooser(Guide{Changed: map[string][]int{"core/kv.go": {12}}})
 	program, err := c.readProgram(t.Context(), passing(255, 0, 0, 0, 0))
 	require.NoError(t, err)
 	require.Equal(t, []float64{1, maxChance}, program.chances(1)[1:3])

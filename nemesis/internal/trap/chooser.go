@@ -19,13 +19,12 @@ type Guide struct {
 	Counts Counts
 	// Passes counts the passes through each block, by [failpoint.Block.Name].
 	Passes map[string]uint64
-	// ChangedPoints has names of failpoints, and ChangedLines has lines by [failpoint.Block].File.
-	ChangedPoints []string
-	ChangedLines  map[string][]int
+	// Changed has the changed lines of each [failpoint.Block].File.
+	Changed map[string][]int
 }
 
-// A Chooser chooses the places of one run's traps. Its exported methods are the fault actions, and may be called
-// concurrently.
+// A Chooser chooses the places of one run's holds, and remembers their outcomes. Its exported methods are fault
+// actions, and may be called concurrently. A stop needs no memory, so its places follow from its settings alone.
 type Chooser struct {
 	guide Guide
 
@@ -70,12 +69,9 @@ func (after delays) prefer(preferred points) bool {
 	return true
 }
 
-// changed returns some of the changed failpoints, or in half of the calls none, because a change can break code far
-// from it. The part has a random size, because a busy failpoint masks the others.
-func (c *Chooser) changed(r *rand.Rand, all points, names []string) points {
-	if names == nil {
-		names = c.guide.ChangedPoints
-	}
+// sample returns some of the failpoints that the setting "prefer" names, or in half of the calls none. The part has a
+// random size, because a busy failpoint masks the others.
+func sample(r *rand.Rand, all points, names []string) points {
 	if len(names) == 0 || r.IntN(2) == 0 {
 		return nil
 	}
@@ -83,7 +79,7 @@ func (c *Chooser) changed(r *rand.Rand, all points, names []string) points {
 }
 
 // forStop adds places to the trap of a stop.
-func (c *Chooser) forStop(r *rand.Rand, in server, s StopSettings, t failpoint.Trap) (failpoint.Trap, error) {
+func forStop(r *rand.Rand, in server, s StopSettings, t failpoint.Trap) (failpoint.Trap, error) {
 	kind, usable := "failpoint", in.points
 	if t.Fail {
 		kind = "failpoint with an error"
@@ -115,7 +111,7 @@ func (c *Chooser) forStop(r *rand.Rand, in server, s StopSettings, t failpoint.T
 	switch caught := s.Caught[in.name]; {
 	case caught != "":
 		after.prefer(usable.among(caught))
-	case s.Point == "" && after.prefer(c.changed(r, usable, s.Prefer)):
+	case s.Point == "" && after.prefer(sample(r, usable, s.Prefer)):
 		t.InsideFor = 0
 	case s.Syncs:
 		after.prefer(beforeSyncs(in.points))
@@ -167,7 +163,7 @@ func beforeSyncs(all points) points {
 
 // forFreeze returns the traps of a freeze that is no attempt. Each arms a random half of the failpoints after select
 // statements first, so that busy ones are likely but not certain.
-func (c *Chooser) forFreeze(r *rand.Rand, in server, s FreezeSettings) (traps []failpoint.Trap, err error) {
+func forFreeze(r *rand.Rand, in server, s FreezeSettings) (traps []failpoint.Trap, err error) {
 	usable := in.points.filter(func(p failpoint.Point) bool { return p.Wakes })
 	if len(usable) == 0 { // some programs only use locks
 		usable = in.points
@@ -184,7 +180,7 @@ func (c *Chooser) forFreeze(r *rand.Rand, in server, s FreezeSettings) (traps []
 		if caught := s.Caught[in.name]; i < len(caught) {
 			after.prefer(usable.among(caught[i]))
 		} else {
-			after.prefer(c.changed(r, usable, s.Prefer))
+			after.prefer(sample(r, usable, s.Prefer))
 		}
 		traps = append(traps, failpoint.Trap{After: after, Hold: true})
 	}
@@ -203,14 +199,14 @@ func (c *Chooser) forAttempt(in server, s FreezeSettings, patience time.Duration
 		return (p.CanFail || !s.Fail) && !InPackage(p.Name, s.Outside)
 	})
 	if s.Inside == "" {
-		return trapInside(s, c.guess(r, usable, s)), nil
+		return trapInside(s, guess(r, usable, s)), nil
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isKnown := func(p failpoint.Point) bool {
 		_, passed := c.counts.Attempts[Site{Base(s.During), p.Name}]
-		return passed || s.names(p.Name)
+		return passed || s.insideLists(p.Name)
 	}
 	known, seldom := usable.filter(isKnown), rare(usable)
 	misses := c.counts.Attempts[Site{s.During, Nowhere}] // they suggest that no failpoint is left to discover
@@ -225,11 +221,11 @@ func (c *Chooser) forAttempt(in server, s FreezeSettings, patience time.Duration
 	// The first armed failpoint masks the later ones, so only a random part of the new ones is armed at once. An
 	// operation that recurs, or begins late, is caught at any other failpoint if it passes none of that part.
 	density := 1 / float64(int(1)<<r.IntN(4))
-	changed := c.changed(r, usable, s.Prefer)
+	preferred := sample(r, usable, s.Prefer)
 	for _, p := range usable {
 		explored := !isKnown(p) && r.Float64() < density*promise(p, seldom)
 		t.After[p.Name] = patience * 2 / 3
-		if explored || slices.Contains(wanted, p.Name) || slices.Contains(changed, p) {
+		if explored || slices.Contains(wanted, p.Name) || slices.Contains(preferred, p) {
 			t.After[p.Name] = 0
 		}
 	}
@@ -243,7 +239,7 @@ func trapInside(s FreezeSettings, names []string) failpoint.Trap {
 	for _, name := range names {
 		t.After[name] = 0
 	}
-	if s.Inside != "" && (len(names) == 0 || !s.names(names[0])) {
+	if s.Inside != "" && (len(names) == 0 || !s.insideLists(names[0])) {
 		t.InsideFor = forever
 	}
 	return t
@@ -274,13 +270,13 @@ func promise(p failpoint.Point, seldom points) float64 {
 }
 
 // guess returns failpoints for an operation whose functions are unknown: some that the process seldom passes.
-func (c *Chooser) guess(r *rand.Rand, usable points, s FreezeSettings) []string {
+func guess(r *rand.Rand, usable points, s FreezeSettings) []string {
 	if s.During != Load {
 		usable = rare(usable)
 	}
 	oneIn := 1 << r.IntN(4) // the first armed failpoint of a procedure masks all later ones
-	if changed := c.changed(r, usable, s.Prefer); len(changed) > 0 {
-		return changed.names()
+	if preferred := sample(r, usable, s.Prefer); len(preferred) > 0 {
+		return preferred.names()
 	}
 	return usable.filter(func(failpoint.Point) bool { return r.IntN(oneIn) == 0 }).names()
 }

@@ -135,9 +135,9 @@ func TestHalfOfTheHoldsPreferChangedCode(t *testing.T) {
 	for _, letter := range "abcdefghijklmnopqrstuvwxyz" {
 		all = append(all, failpoint.Point{Name: "p." + string(letter)})
 	}
-	c, only := NewChooser(Guide{ChangedPoints: []string{"p.c"}}), 0
+	c, only := NewChooser(Guide{}), 0
 	for seed := range uint64(200) {
-		trap, _ := c.forAttempt(server{points: all}, FreezeSettings{During: Load, Draw: seed}, time.Second)
+		trap, _ := c.forAttempt(server{points: all}, FreezeSettings{During: Load, Draw: seed, Prefer: []string{"p.c"}}, time.Second)
 		if slices.Equal(armedAtOnce(trap), []string{"p.c"}) {
 			only++
 		}

@@ -45,7 +45,7 @@ func (c *Chooser) Freeze(ctx context.Context, in *fault.Injection, nodes []strin
 	var errs []error
 	for i, name := range nodes {
 		r := rand.New(rand.NewPCG(s.Draw, uint64(i)))
-		if err := c.setFreezes(ctx, holding, in.Node(name), r, s, &traps, catches); err != nil {
+		if err := setFreezes(ctx, holding, in.Node(name), r, s, &traps, catches); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 		}
 	}
@@ -64,7 +64,7 @@ func (c *Chooser) Freeze(ctx context.Context, in *fault.Injection, nodes []strin
 }
 
 // setFreezes sets the traps of a node, which last until holding ends. A goroutine in traps sends the catch of each.
-func (c *Chooser) setFreezes(
+func setFreezes(
 	ctx, holding context.Context, n node.Node, r *rand.Rand, s FreezeSettings, traps *sync.WaitGroup, catches chan<- catch,
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, pointWait)
@@ -73,7 +73,7 @@ func (c *Chooser) setFreezes(
 	if err != nil {
 		return err
 	}
-	chosen, err := c.forFreeze(r, srv, s)
+	chosen, err := forFreeze(r, srv, s)
 	if err != nil {
 		return err
 	}

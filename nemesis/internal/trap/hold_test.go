@@ -71,7 +71,7 @@ func TestHeldGoroutineOutlastsTheInjection(t *testing.T) {
 	var traps sync.WaitGroup
 	catches := make(chan catch, 1)
 	r := rand.New(rand.NewPCG(1, 1))
-	require.NoError(t, NewChooser(Guide{}).setFreezes(injecting, holding, n, r, FreezeSettings{Goroutines: 1}, &traps, catches))
+	require.NoError(t, setFreezes(injecting, holding, n, r, FreezeSettings{Goroutines: 1}, &traps, catches))
 	injected()
 	resumed := make(chan struct{})
 	go func() {

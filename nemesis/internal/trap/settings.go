@@ -43,7 +43,7 @@ type StopSettings struct {
 	For fault.Duration `json:"for,omitempty"`
 	// Caught has, by node, the failpoint at which a recorded run stopped it.
 	Caught map[string]string `json:"caught,omitempty"`
-	// Prefer, if set, replaces [Guide].ChangedPoints.
+	// Prefer names failpoints, of which half of the traps try some first.
 	Prefer []string `json:"prefer,omitempty"`
 }
 
@@ -51,15 +51,15 @@ type StopSettings struct {
 var Maintenance = []capability.Name{capability.Compact, capability.Defragment, capability.SaveSnapshot}
 
 // Impact validates the settings, and adds their impact to the impact of the action itself.
-func (s StopSettings) Impact(base history.Impact) (history.Impact, error) {
+func (s StopSettings) Impact(own history.Impact) (history.Impact, error) {
 	if s.For < 0 || s.For > fault.Duration(MaxStop) {
 		return history.Impact{}, fmt.Errorf(`"for" must be between 0s and %v, got %v`, MaxStop, time.Duration(s.For))
 	}
 	if unknown := capability.Missing(s.During, Maintenance); len(unknown) > 0 {
 		return history.Impact{}, fmt.Errorf(`unknown operations %v in "during"; choose from %v`, unknown, Maintenance)
 	}
-	base.Past = slices.Contains(s.During, capability.Compact)
-	return base, nil
+	own.Past = slices.Contains(s.During, capability.Compact) // a compaction discards old versions
+	return own, nil
 }
 
 // Repeatable returns settings that name the failpoint at which a recorded run stopped the first node, if it did.
@@ -76,10 +76,10 @@ type FreezeSettings struct {
 	// Goroutines is how many to hold in each node, and Draw is the seed that chooses their failpoints.
 	Goroutines int    `json:"goroutines"`
 	Draw       uint64 `json:"draw,omitempty"`
-	// During makes the freeze an attempt. It names the operation that other faults are about to cause.
+	// During names an operation that other faults are about to cause. The freeze is then an attempt to catch in it.
 	During string `json:"during,omitempty"`
-	// Inside describes the functions of that operation, as in [failpoint.Trap]. Without it, the goroutine is caught in
-	// code that the load seldom passes.
+	// Inside has words from the names of that operation's functions, with "|" between them. Without it, the goroutine
+	// is caught in code that the load seldom passes.
 	Inside string `json:"inside,omitempty"`
 	// Then names the operations that other faults will cause while the goroutine is held.
 	Then []string `json:"then,omitempty"`
@@ -91,7 +91,7 @@ type FreezeSettings struct {
 	Fail bool `json:"fail,omitempty"`
 	// Caught has, by node, the failpoints at which a recorded run held goroutines.
 	Caught map[string][]string `json:"caught,omitempty"`
-	// Prefer, if set, replaces [Guide].ChangedPoints.
+	// Prefer names failpoints, of which half of the traps try some first.
 	Prefer []string `json:"prefer,omitempty"`
 }
 
@@ -123,8 +123,8 @@ func (s FreezeSettings) Repeatable(node, point string) FreezeSettings {
 // getsError reports whether the goroutine meets an error when it resumes.
 func (s FreezeSettings) getsError() bool { return s.Fail || slices.Contains(s.Then, Error) }
 
-// names reports whether Inside has the name of a failpoint as one of its words.
-func (s FreezeSettings) names(point string) bool {
+// insideLists reports whether Inside has the name of a failpoint as one of its words.
+func (s FreezeSettings) insideLists(point string) bool {
 	return slices.Contains(strings.Split(s.Inside, "|"), strings.ToLower(point))
 }
 
@@ -155,7 +155,7 @@ func (s StallSettings) Impact(nodes []string) (history.Impact, error) {
 }
 
 // Repeatable returns settings that name only the recorded block, if there is one. A history has only the moment of the
-// catch, and the next goroutine may come earlier, so the action should begin earlier by lead.
+// catch. In a replay the goroutine may arrive sooner, so the action should begin earlier by lead.
 func (s StallSettings) Repeatable() (_ StallSettings, lead time.Duration) {
 	const maxLead = 500 * time.Millisecond
 	if s.Block == "" {

@@ -26,9 +26,9 @@ var Killed = node.State{
 }
 
 // CrashAt kills nodes while they are stopped at failpoints.
-func (c *Chooser) CrashAt(ctx context.Context, in *fault.Injection, nodes []string, s StopSettings) error {
+func CrashAt(ctx context.Context, in *fault.Injection, nodes []string, s StopSettings) error {
 	const untilKilled = pointWait + time.Second // covers the wait for the other nodes
-	st := c.newStop(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled})
+	st := newStop(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For) + untilKilled})
 	if missed := st.catchAll(ctx); missed != nil {
 		if err := st.settleForKill(missed); err != nil {
 			return err
@@ -43,8 +43,8 @@ func (c *Chooser) CrashAt(ctx context.Context, in *fault.Injection, nodes []stri
 }
 
 // StopAt stops nodes at failpoints, and returns when they resume.
-func (c *Chooser) StopAt(ctx context.Context, in *fault.Injection, nodes []string, s StopSettings) error {
-	if err := c.newStop(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For)}).catchAll(ctx); err != nil {
+func StopAt(ctx context.Context, in *fault.Injection, nodes []string, s StopSettings) error {
+	if err := newStop(in, nodes, s, failpoint.Trap{Stall: time.Duration(s.For)}).catchAll(ctx); err != nil {
 		return err
 	}
 	wait.Sleep(ctx, time.Duration(s.For))
@@ -52,8 +52,8 @@ func (c *Chooser) StopAt(ctx context.Context, in *fault.Injection, nodes []strin
 }
 
 // FailAt makes failpoints return an error. The nodes count as killed from the start, because the error may end them.
-func (c *Chooser) FailAt(ctx context.Context, in *fault.Injection, nodes []string, s StopSettings) error {
-	st := c.newStop(in, nodes, s, failpoint.Trap{Fail: true})
+func FailAt(ctx context.Context, in *fault.Injection, nodes []string, s StopSettings) error {
+	st := newStop(in, nodes, s, failpoint.Trap{Fail: true})
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	failed := Killed
@@ -72,11 +72,10 @@ func (c *Chooser) FailAt(ctx context.Context, in *fault.Injection, nodes []strin
 // A stop catches the nodes of one action, and collects the evidence.
 type stop struct {
 	StopSettings
-	chooser *Chooser
-	in      *fault.Injection
-	nodes   []string
-	effect  failpoint.Trap // has no places, because they are chosen for each node
-	panic   atomic.Pointer[string]
+	in     *fault.Injection
+	nodes  []string
+	effect failpoint.Trap // has no places, because they are chosen for each node
+	panic  atomic.Pointer[string]
 
 	mu      sync.Mutex
 	catches []catch
@@ -84,8 +83,8 @@ type stop struct {
 	errs    []error
 }
 
-func (c *Chooser) newStop(in *fault.Injection, nodes []string, s StopSettings, effect failpoint.Trap) *stop {
-	return &stop{StopSettings: s, chooser: c, in: in, nodes: nodes, effect: effect, missed: map[string]string{}}
+func newStop(in *fault.Injection, nodes []string, s StopSettings, effect failpoint.Trap) *stop {
+	return &stop{StopSettings: s, in: in, nodes: nodes, effect: effect, missed: map[string]string{}}
 }
 
 // catchAll returns once every node is caught or has timed out. It fails only if none is caught, because a node that has
@@ -151,7 +150,7 @@ func (st *stop) await(ctx context.Context, n node.Node) (catch, error) {
 		return catch{}, err
 	}
 	r := rand.New(rand.NewPCG(st.Draw, uint64(slices.Index(st.nodes, n.Name()))))
-	t, err := st.chooser.forStop(r, srv, st.StopSettings, st.effect)
+	t, err := forStop(r, srv, st.StopSettings, st.effect)
 	if err != nil {
 		return catch{}, err
 	}

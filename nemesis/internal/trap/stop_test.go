@@ -17,7 +17,7 @@ var somePoints = points{
 
 // armed returns the failpoints that a stop arms in a server.
 func armed(seed uint64, all points, s StopSettings, effect failpoint.Trap) (map[string]time.Duration, error) {
-	trap, err := NewChooser(Guide{}).forStop(rand.New(rand.NewPCG(seed, 0)), server{points: all}, s, effect)
+	trap, err := forStop(rand.New(rand.NewPCG(seed, 0)), server{points: all}, s, effect)
 	return trap.After, err
 }
 
@@ -82,7 +82,7 @@ func TestNamesOfStatements(t *testing.T) {
 }
 
 func TestAStopCanPreferTheGoroutineThatApplies(t *testing.T) {
-	trap, err := NewChooser(Guide{}).forStop(rand.New(rand.NewPCG(1, 0)), server{points: somePoints}, StopSettings{Applying: true}, failpoint.Trap{})
+	trap, err := forStop(rand.New(rand.NewPCG(1, 0)), server{points: somePoints}, StopSettings{Applying: true}, failpoint.Trap{})
 	require.NoError(t, err)
 	require.Equal(t, "apply", trap.Inside)
 	require.Less(t, trap.InsideFor, pointWait, "an idle node is caught elsewhere")
@@ -99,6 +99,6 @@ func TestAServicesOwnSyncsComeBeforeThoseOfItsEngine(t *testing.T) {
 
 // A panic on a node's goroutine reaches the caller. It neither ends the program nor counts as a missed node.
 func TestAPanicWhileCatching(t *testing.T) {
-	noCluster := NewChooser(Guide{}).newStop(nil, []string{"n1", "n2"}, StopSettings{}, failpoint.Trap{})
+	noCluster := newStop(nil, []string{"n1", "n2"}, StopSettings{}, failpoint.Trap{})
 	require.Panics(t, func() { _ = noCluster.catchAll(t.Context()) })
 }
