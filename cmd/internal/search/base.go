@@ -132,7 +132,7 @@ func (s *state) askBase(ctx context.Context, trial baseTrial) (reproducer.Answer
 	}
 
 	answer, err := tester.Repeat(ctx, ways, maxTries, nil)
-	if ctx.Err() != nil {
+	if interrupted := ctx.Err() != nil; interrupted {
 		return reproducer.Answer{Why: "the search was interrupted"}, nil
 	}
 	return answer, err
