@@ -17,7 +17,8 @@
 //
 // The design "baseline" is the search of commit d2ea1358, and "experiment" that of commit ab8f53bd with
 // testdata/experiment.patch and SUNDER_EXPERIMENT=1. Each of its runs lacks a random half of the search's doubtful
-// mechanisms, and its part says which, and what scenarios it played.
+// mechanisms, and its part says which, and what scenarios it played. The design "final" is the search of commit
+// 2ca0e9a6.
 //
 // Each bug that the baseline has not found has a reproducer in testdata/chosen. If that shows the bug, the search is
 // only slow. The test binary is also the sunder command, with the bugs that only the benchmark has:
