@@ -24,9 +24,9 @@ func TestASearchAndItsReplayOutlastTheTimeLimit(t *testing.T) {
 	schedule := writeFile(t, "schedule.json", `{"version": 1, "nodes": ["n1", "n2", "n3"], "faults": [
 {"lane": "search", "at": "33s", "for": "20s",
 "fault": {"family": "kill", "nodes": ["n2"], "deeds": [{"deed": "kill", "nodes": ["n2"]}]}}]}`)
-	replay := []string{"run", "--dry-run", "--schedule", schedule}
+	replay := []string{"run", "--dry-run", "--nodes=3", "--schedule", schedule}
 	require.Contains(t, requireExit(t, child.Valid, replay...), "for 56s")
-	require.Contains(t, requireExit(t, child.Valid, append(replay, "--time-limit=10s")...), "for 10s")
+	requireExit(t, child.Usage, append(replay, "--time-limit=10s")...) // no run of that length had such a fault
 }
 
 func TestOneNodeHasNoFailover(t *testing.T) {
