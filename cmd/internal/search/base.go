@@ -132,8 +132,8 @@ func (s *state) askBase(ctx context.Context, trial baseTrial) (reproducer.Answer
 	}
 
 	answer, err := tester.Repeat(ctx, ways, maxTries, nil)
-	if interrupted := ctx.Err() != nil; interrupted {
-		return reproducer.Answer{Why: "the search was interrupted"}, nil
+	if ctx.Err() != nil {
+		return reproducer.Answer{Why: "the search was interrupted"}, nil //nolint:nilerr // the finding stays, as above
 	}
 	return answer, err
 }
