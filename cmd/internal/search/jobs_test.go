@@ -196,14 +196,16 @@ func TestRunsThatWaitForTheBaseKeepTheirPlaces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, sys := withJobs(t, "log/a", "log/a", "log/a")
 		s = withBase(s, nil)
+		var callsAfterBuild int
 		s.Base.Prepare = func(context.Context) error {
-			time.Sleep(5 * time.Minute)
+			time.Sleep(5 * time.Minute) // the build, on the bubble's clock
 			synctest.Wait()
-			require.Len(t, sys.Calls, 3, "no run begins while all three wait")
+			callsAfterBuild = len(sys.Calls)
 			s.Base.Prepare = func(context.Context) error { return nil }
 			return nil
 		}
 		finish(t, s)
+		require.Equal(t, 3, callsAfterBuild, "no run begins while all three wait")
 		require.Greater(t, len(sys.Calls), 4)
 	})
 }
