@@ -175,7 +175,16 @@ func TestOnlyADirectorThatFinishesOutlastsTheTimeLimit(t *testing.T) {
 				require.NoError(t, err)
 				require.Equal(t, checking.Valid, results["recovery"].Verdict)
 
-				require.Equal(t, finishes, h.Notes().Faults[0].Healing > test.TimeLimit+overtime)
+				kill := h.Notes().Faults[0]
+				require.Equal(t, finishes, kill.Healing > test.TimeLimit+overtime)
+
+				var loadEnd time.Duration
+				for c := range h.Calls() {
+					if !c.Final() {
+						loadEnd = max(loadEnd, c.Begin())
+					}
+				}
+				require.InDelta(t, 2, (loadEnd - kill.Healing).Seconds(), 0.2, "the healed cluster gets two seconds of load")
 			})
 		})
 	}
