@@ -26,7 +26,7 @@ type Conditions struct {
 	Instruments []checking.Instrument `json:"instruments,omitempty"`
 	// RuledOut has the kinds of fault that the nemesis would have used, but that the machine could not provide.
 	RuledOut []string `json:"ruled_out,omitempty"`
-	// Avoided has the signatures of each known bug whose trigger the run left out. Triggered names the known bugs that
+	// Avoided has the signatures of each known bug that the run avoided provoking. Triggered names the known bugs that
 	// explain its violations.
 	Avoided   map[string][]string `json:"avoided,omitempty"`
 	Triggered []string            `json:"triggered,omitempty"`
@@ -170,7 +170,7 @@ func (s Summary) gapsOfTriggers(signature string, example *Conditions) (gaps []c
 	for _, bug := range slices.Sorted(maps.Keys(avoided)) {
 		mayBeIt := slices.ContainsFunc(avoided[bug], includes) || slices.Contains(example.Triggered, bug)
 		if showsWithout := example.Avoided[bug] != nil; mayBeIt && !showsWithout {
-			gaps = append(gaps, tooLittle("the run avoided the trigger of %s", bug))
+			gaps = append(gaps, tooLittle("the run avoided provoking %s", bug))
 		}
 	}
 	return gaps

@@ -63,6 +63,14 @@ func neverObserved(faults []history.Fault) (families []string) {
 	return slices.Sorted(maps.Keys(observed))
 }
 
+const logSyncs = "syncs of Raft's log"
+
+// targetNames reports whether the target lists a gap itself. Its line has the remedy, so the summary needs no other.
+func (r Run) targetNames(gap string) bool {
+	t, _ := r.History.Test()
+	return slices.ContainsFunc(t.Unchecked, func(line string) bool { return strings.Contains(line, gap) })
+}
+
 // unseenBy lists what a checker that passed could not see.
 func (r Run) unseenBy(result checking.Result) (gaps []string) {
 	if result.Partial != "" {
@@ -77,13 +85,13 @@ func (r Run) unseenBy(result checking.Result) (gaps []string) {
 			_, anomaly, _ := strings.Cut(strings.ReplaceAll(need.Signature, "-", " "), "/")
 			hidden[need.HiddenBy[i]] = append(hidden[need.HiddenBy[i]], anomaly)
 		}
-		if need.Instrument != checking.SyncTap || len(taps) == 0 {
+		if need.Instrument != checking.SyncTap || len(taps) == 0 || r.targetNames(logSyncs) {
 			continue
 		}
 		if tap := taps[len(taps)-1].What; tap.NoSync {
-			gaps = append(gaps, "syncs of Raft's log, which the settings may turn off or move")
+			gaps = append(gaps, logSyncs+", which the settings may turn off or move")
 		} else if !tap.Syncs {
-			gaps = append(gaps, "syncs of Raft's log, because the run has no simulated disks")
+			gaps = append(gaps, logSyncs+", because the run has no simulated disks")
 		}
 	}
 	for _, excuse := range slices.Sorted(maps.Keys(hidden)) {

@@ -19,18 +19,13 @@ func TestARunWithoutAChangeOfMembersSaysSo(t *testing.T) {
 		"one":         {offered: true, changed: true},
 	} {
 		h := &history.History{}
-		note := func(f string, value any) {
-			text, err := json.Marshal(value)
-			require.NoError(t, err)
-			require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: f, Value: text}))
-		}
-		note(history.FTest, history.Test{
+		addNote(t, h, history.FTest, history.Test{
 			Version: 1, Nodes: []string{"n1", "n2"}, Checkers: []string{"linear"},
 			Traits: map[history.Trait]bool{history.OffersReplacement: c.offered},
 		})
-		note(history.FPhase, history.PhaseLoad)
+		addNote(t, h, history.FPhase, history.PhaseLoad)
 		if c.changed {
-			note(history.FMembers, history.Members{Nodes: []string{"n1"}})
+			addNote(t, h, history.FMembers, history.Members{Nodes: []string{"n1"}})
 		}
 		require.Equal(t, c.gap, strings.Contains(strings.Join(Run{History: h}.Gaps(), "; "), "changes of members"), name)
 	}
@@ -59,4 +54,27 @@ func TestAnExcuseThatMayHideAnAnomalyIsNamed(t *testing.T) {
 		}
 		require.Equal(t, want, Run{History: &history.History{}}.unseenBy(result), excuse)
 	}
+}
+
+func TestUncheckedSyncsAreListedOnce(t *testing.T) {
+	const ownLine = "syncs of Raft's log (raft); the target file lacks the fields in parentheses"
+	for want, unchecked := range map[string][]string{
+		ownLine: {ownLine},
+		"syncs of Raft's log, which the settings may turn off or move": nil,
+	} {
+		h := &history.History{}
+		addNote(t, h, history.FTest, history.Test{
+			Version: 1, Nodes: []string{"n1"}, Checkers: []string{"wire"}, Unchecked: unchecked,
+		})
+		addNote(t, h, history.FTap, history.Tap{Protocol: "hashicorp/raft", NoSync: true})
+		wire := checking.Result{Checker: "wire", Verdict: checking.Valid, Needs: checkers.Default()["wire"].Facts.Needs}
+		require.Equal(t, []string{want}, Run{History: h, Results: []checking.Result{wire}}.Gaps())
+	}
+}
+
+func addNote(t *testing.T, h *history.History, f string, value any) {
+	t.Helper()
+	text, err := json.Marshal(value)
+	require.NoError(t, err)
+	require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: f, Value: text}))
 }

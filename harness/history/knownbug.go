@@ -71,7 +71,7 @@ type KnownBug struct {
 	AssumedIn string `json:"assumed_in,omitempty"`
 	// Tolerated says that its findings do not make the run invalid.
 	Tolerated bool `json:"tolerated,omitempty"`
-	// Avoided names the trigger that the workloads or faults left out, because the bug would wreck the rest of the run.
+	// Avoided names the request or fault that the run left out, because the bug would wreck the rest of the run.
 	Avoided string `json:"avoided,omitempty"`
 }
 

@@ -162,7 +162,7 @@ func (s Summary) knownBugs() (rows []Row) {
 		}
 	}
 	if avoided != nil {
-		rows = append(rows, Row{label, "avoided the triggers of " + strings.Join(avoided, ", ")})
+		rows = append(rows, Row{label, "avoided provoking " + strings.Join(avoided, ", ")})
 	}
 
 	ofAvoided := checkers.KnownBugs(s.History, nil)

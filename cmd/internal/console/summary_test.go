@@ -56,6 +56,6 @@ func TestAKnownBugNamesItsLibrary(t *testing.T) {
 		bug.Avoided = "a trigger"
 		bug.Signatures = []string{"linear/stale-read"}
 		s := summaryOf(t, history.Test{KnownBugs: []history.KnownBug{bug}}, checking.Valid)
-		require.Equal(t, []Row{{"known bugs", "avoided the triggers of " + want}}, s.knownBugs())
+		require.Equal(t, []Row{{"known bugs", "avoided provoking " + want}}, s.knownBugs())
 	}
 }

@@ -39,7 +39,7 @@ type Rate struct {
 	// Of is a checksum of the finding, the server, the steps and the settings of those tries. A rate counts only while
 	// that matches, and only on its fleet.
 	Of string `yaml:"of,omitempty"`
-	// Avoided names the known bugs whose triggers those tries left out, and that therefore are not needed.
+	// Avoided names the known bugs that those tries avoided provoking, and that therefore are not needed.
 	Avoided []string `yaml:"avoided,omitempty"`
 }
 

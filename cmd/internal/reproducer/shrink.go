@@ -220,7 +220,7 @@ func (s *shrinking) result() Result {
 			r.Doubtful = append(r.Doubtful, smaller.part)
 		case record.judged > 0:
 			without := Rate{Tries: record.judged}
-			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without, it showed in %s", smaller.part, without))
+			r.Necessary = append(r.Necessary, fmt.Sprintf("%s; without that, the bug showed in %s", smaller.part, without))
 		default:
 			r.Untried = append(r.Untried, smaller.part)
 		}

@@ -286,9 +286,9 @@ func TestShrinkKeepsWhatIsNecessary(t *testing.T) {
 	require.Equal(t, Flags{"nodes": "3", "workload": "kv", "target-flag": "b=2", "bug": "x"},
 		r.Settings().without("time-limit"))
 	require.Equal(t, []string{
-		"step 1 (pause); without, it showed in 0 of 2 tries",
-		"step 2 (compact); without, it showed in 0 of 2 tries",
-		"--target-flag b; without, it showed in 0 of 2 tries",
+		"step 1 (pause); without that, the bug showed in 0 of 2 tries",
+		"step 2 (compact); without that, the bug showed in 0 of 2 tries",
+		"--target-flag b; without that, the bug showed in 0 of 2 tries",
 	}, r.Necessary)
 	require.Empty(t, r.Doubtful)
 	require.Empty(t, r.Untried)
@@ -374,7 +374,7 @@ func TestShrinkFallsBackOnTheSeed(t *testing.T) {
 	require.Nil(t, r.Schedule)
 	require.Equal(t, "search", r.Nemesis)
 	require.NotContains(t, r.Flags, "ledger")
-	require.Equal(t, []string{"the faults; without, it showed in 0 of 2 tries"}, r.Necessary)
+	require.Equal(t, []string{"the faults; without that, the bug showed in 0 of 2 tries"}, r.Necessary)
 }
 
 func TestARunningClusterGetsNoMoreThanItHad(t *testing.T) {
