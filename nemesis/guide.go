@@ -10,7 +10,8 @@ import (
 )
 
 // Continue returns families with which the scheduler "search" prefers what earlier runs have tried least. The counts
-// should come from [Tried.RecordInside].
+// should come from [Tried.RecordInside]. It replaces the family "freeze", so call it before [Families.StallAtRare] and
+// [Families.Prefer].
 func (all Families) Continue(tried Tried) Families {
 	continued := maps.Clone(all)
 	if _, ok := all["freeze"]; ok {
@@ -20,8 +21,8 @@ func (all Families) Continue(tried Tried) Families {
 }
 
 // StallAtRare returns families with which the scheduler "search" stalls goroutines at the blocks that earlier runs have
-// seldom passed. Passes has their counts by [failpoint.Block.Name]. Changed maps a [failpoint.Block].File to its
-// changed lines, whose blocks are stalled first.
+// seldom passed. The argument passes counts how often each block ran, by [failpoint.Block.Name]. The argument changed
+// maps a [failpoint.Block].File to its changed lines, whose blocks are stalled first.
 func (all Families) StallAtRare(passes map[string]uint64, changed map[string][]int) Families {
 	family, ok := all["freeze"]
 	if !ok {
@@ -41,7 +42,7 @@ func (all Families) Prefer(failpoints []string) Families {
 		return all
 	}
 	list, _ := json.Marshal(failpoints) // strings always marshal
-	changed := maps.Clone(all)
+	preferring := maps.Clone(all)
 	for _, name := range []string{"failpoint", "failpoint-power", "freeze"} {
 		family, ok := all[name]
 		if !ok {
@@ -51,12 +52,12 @@ func (all Families) Prefer(failpoints []string) Families {
 		for action, kind := range family.Deeds {
 			family.Deeds[action] = withSetting(kind, "prefer", list)
 		}
-		changed[name] = family
+		preferring[name] = family
 	}
-	return changed
+	return preferring
 }
 
-// withSetting returns a kind whose actions have one more setting. The history does not record it.
+// withSetting returns a kind whose actions have a default for one setting. The history does not record it.
 func withSetting(kind fault.ActionKind, name string, value json.RawMessage) fault.ActionKind {
 	do := kind.Do
 	kind.Do = func(ctx context.Context, in *fault.Injection, a fault.Action) error {

@@ -28,7 +28,7 @@ func (t Tried) Record(h *history.History) {
 	for a := range trap.AttemptsOf(h) {
 		counts.Add(a)
 	}
-	t.add(trap.Counts{Meetings: counts.Meetings})
+	t.add(trap.Counts{Overlaps: counts.Overlaps})
 }
 
 // RecordInside is like [Tried.Record], but a hold counts as a catch only if its evidence says that it was inside its
@@ -51,7 +51,7 @@ func bySite(c trap.Counts) map[string]map[trap.Site]int {
 
 // add adds counts under their stored keys.
 func (t Tried) add(c trap.Counts) {
-	for m, n := range c.Meetings {
+	for m, n := range c.Overlaps {
 		t.at(m.Operation, m.Point)[m.Then] += n
 	}
 	for key, table := range bySite(c) {
@@ -75,7 +75,7 @@ func (t Tried) counts() trap.Counts {
 				if table, ok := tables[key]; ok {
 					table[site] = n
 				} else {
-					c.Meetings[trap.Meeting{Site: site, Then: key}] = n
+					c.Overlaps[trap.Overlap{Site: site, Then: key}] = n
 				}
 			}
 		}

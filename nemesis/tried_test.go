@@ -88,7 +88,7 @@ func TestStoredCountsSurviveTheirTypedForm(t *testing.T) {
 	counts := stored.counts()
 	site := trap.Site{Operation: "compact", Point: "p"}
 	require.Equal(t, []int{3, 4, 2, 1}, []int{
-		counts.Meetings[trap.Meeting{Site: site, Then: "crash"}], counts.Attempts[site], counts.InVain[site], counts.Fatal[site],
+		counts.Overlaps[trap.Overlap{Site: site, Then: "crash"}], counts.Attempts[site], counts.InVain[site], counts.Fatal[site],
 	})
 
 	again := Tried{}

@@ -51,8 +51,8 @@ func (s *state) awaitsBase() bool {
 	return s.baseIsBusy || signatures != nil
 }
 
-// baseJob returns a job that tries the base, or nil. The base gets each finding once, and then each new reproducer.
-func (s *state) baseJob(ctx context.Context) (job, error) {
+// baseTask returns a task that tries the base, or nil. The base gets each finding once, and then each new reproducer.
+func (s *state) baseTask(ctx context.Context) (task, error) {
 	a, signatures := s.untried()
 	switch {
 	case s.baseIsBusy, signatures == nil && len(s.forBase) == 0:
@@ -92,8 +92,8 @@ func (s *state) untried() (_ record.Attempt, signatures []string) {
 	return record.Attempt{}, nil
 }
 
-// tryBase returns the job that makes a trial, and records the answer.
-func (s *state) tryBase(ctx context.Context, trial baseTrial) job {
+// tryBase returns the task that makes a trial, and records the answer.
+func (s *state) tryBase(ctx context.Context, trial baseTrial) task {
 	s.baseIsBusy = true
 	return func() func() error {
 		answer, err := s.askBase(ctx, trial)

@@ -42,8 +42,8 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 	d.Nights = s.Nights
 	st := &state{
 		Search: s, dir: d, ledger: l, seen: map[string]bool{}, examples: map[checking.Reason]int{},
-		this: ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard, Added: ledger.Counts{}},
-		rand: rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))), // another night has other seeds
+		entry: ledger.Search{Started: time.Now(), Seed: s.Seed, Shard: s.Shard, Added: ledger.Counts{}},
+		rand:  rand.New(rand.NewPCG(s.Seed, uint64(s.Shard)<<32+uint64(l.Runs()))), // another night has other seeds
 
 		earlierRuns: l.Runs(),
 	}
@@ -88,7 +88,7 @@ func (s *state) recordPlan(ctx context.Context, damage error) error {
 		Command: s.command(),
 	}
 	err := s.dir.Start(ctx, record.Plan{
-		Kind: record.Search, Name: name, Started: s.this.Started, Shard: s.Shard, Shards: s.Shards, Tested: s.Tested,
+		Kind: record.Search, Name: name, Started: s.entry.Started, Shard: s.Shard, Shards: s.Shards, Tested: s.Tested,
 		Cases: []reports.Outcome{runs}, Series: s.Series, Builds: map[string]string{runs.Class: s.Build},
 	})
 	if err == nil && damage != nil {

@@ -18,24 +18,24 @@ import (
 func (s *state) updateLedger(result record.Result) {
 	s.ledger.Findings = copyFindings(s.Out, result)
 
-	s.this.Found = map[string]int{}
+	s.entry.Found = map[string]int{}
 	for _, row := range result.Rows {
 		for _, f := range row.Findings {
 			for _, h := range f.Tonight {
 				if !h.Run.Carried {
-					s.this.Found[f.Signature]++
+					s.entry.Found[f.Signature]++
 				}
 			}
 		}
 	}
 
-	s.this.Valid = result.Tally.Valid
-	s.this.Invalid = result.Tally.Invalid
-	s.this.Unknown = result.Tally.Unknown
-	s.this.Errors = result.Tally.Errors
-	s.this.Caveats = result.Tally.Caveats
-	s.this.Took = result.Took
-	s.ledger.PutSearch(s.this)
+	s.entry.Valid = result.Tally.Valid
+	s.entry.Invalid = result.Tally.Invalid
+	s.entry.Unknown = result.Tally.Unknown
+	s.entry.Errors = result.Tally.Errors
+	s.entry.Caveats = result.Tally.Caveats
+	s.entry.Took = result.Took
+	s.ledger.PutSearch(s.entry)
 }
 
 // copyFindings returns the findings of the search in the directory out, for the scripts that read them in its ledger.

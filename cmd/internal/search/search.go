@@ -30,9 +30,9 @@ type Search struct {
 	// Args are the arguments that all runs have. Tested identifies what they test.
 	Args   []string
 	Tested record.Identity
-	// Pin are further arguments, which select the snapshot of a working tree and are no part of any command.
+	// Pin are further arguments, which select the snapshot of a working tree and are left out of printed commands.
 	Pin []string
-	// Series is that of [record.Plan], and Build the only one of its Builds.
+	// Series names this search in the memory, and Build identifies its server and settings; see [record.Plan].
 	Series string
 	Build  string
 	Nights record.Nights
@@ -48,7 +48,7 @@ type Search struct {
 	Settings func(args []string) (map[string]string, error)
 	// Flags returns the flags that repeat a run with these recorded options.
 	Flags func(options map[string]string) reproducer.Flags
-	// Shrinker makes the reproducers of findings. It lacks its runner.
+	// Shrinker makes the reproducers of findings. The search sets its Runner.
 	Shrinker reproducer.Shrinker
 	// Prepare, if set, builds the server before the budget begins. It may return arguments that replace --target to select
 	// a build with the race detector, for one run in raceOneIn or, with EarlyRace, for runs 2, 6, 10 and so on.
@@ -83,7 +83,7 @@ type Search struct {
 // A Run is a finished run of a search.
 type Run struct {
 	child.Ended
-	// End lacks the violations that the base has shown so far.
+	// End omits the violations that the base is known to have too.
 	End  record.End
 	Args []string
 	// Number counts from 1 as runs end, and Elapsed is the time since the search began.
@@ -107,11 +107,11 @@ const (
 // state is a search in progress.
 type state struct {
 	Search
-	jobs
+	tasks
 	dir      *record.Dir
 	ledger   *ledger.Ledger
 	coverage coverage.Sum
-	this     ledger.Search
+	entry    ledger.Search // this search in the ledger
 	rand     *rand.Rand
 	sizes    sizes
 	raceArgs []string
@@ -120,20 +120,20 @@ type state struct {
 	// earlierRuns counts the runs of earlier searches. begun and ended count those of this one, and lastKept is the
 	// highest number of an attempt whose directory it has kept.
 	earlierRuns, begun, ended, lastKept int
-	// turnsTaken counts the runs that have used a turn of the nemesis.
+	// turnsTaken counts the runs that have advanced the rotation of the nemesis's scenarios.
 	turnsTaken int
 	// seen has the signatures of the runs that this search has kept, and examples counts its inconclusive runs.
 	seen     map[string]bool
 	examples map[checking.Reason]int
 	// knownBugs has the descriptions of all known bugs that the runs have met.
 	knownBugs []string
-	// running and shrinking are the time that all jobs have spent on runs and on making reproducers.
+	// running and shrinking are the time that all tasks have spent on runs and on making reproducers.
 	running, shrinking time.Duration
 	// unconcluded has the runs that have ended, and from which the search has not learned yet.
 	unconcluded []endedRun
 	// pending has the findings to shrink, the oldest first.
 	pending []pending
-	// forBase has the new reproducers that the base has not had yet. baseIsBusy is set while a job tries the base.
+	// forBase has the new reproducers that the base has not had yet. baseIsBusy is set while a task tries the base.
 	forBase    []baseTrial
 	baseIsBusy bool
 	// unpaired has the runs whose seeds the base has not had yet.
@@ -175,7 +175,7 @@ func (s *state) search(ctx context.Context) (err error) {
 		}
 	}
 
-	if err := s.runJobs(ctx); err != nil {
+	if err := s.runTasks(ctx); err != nil {
 		return err
 	}
 	if err := s.compareCoverage(); err != nil {
@@ -188,10 +188,10 @@ func (s *state) elapsed() time.Duration { return time.Since(s.began) }
 
 // usualRun returns how long the next run will probably take.
 func (s *state) usualRun() time.Duration {
-	if s.this.Runs() == 0 {
+	if s.entry.Runs() == 0 {
 		return s.TimeLimit + usualSlack
 	}
-	return max(s.TimeLimit, s.running/time.Duration(s.this.Runs()))
+	return max(s.TimeLimit, s.running/time.Duration(s.entry.Runs()))
 }
 
 func (s *state) hasTimeToRun() bool {
@@ -204,8 +204,8 @@ type endedRun struct {
 	attempt record.Attempt
 }
 
-// runJob chooses the next run, and returns the job that makes it.
-func (s *state) runJob(ctx context.Context) (job, error) {
+// runTask chooses the next run, and returns the task that makes it.
+func (s *state) runTask(ctx context.Context) (task, error) {
 	a, args, err := s.begin()
 	if err != nil {
 		return nil, err
@@ -233,7 +233,7 @@ func (s *state) conclude(run *Run, a record.Attempt) (err error) {
 		}
 	}
 
-	if s.isEvidence(a, run.End) {
+	if keep := s.noteRun(a, run.End); keep {
 		s.lastKept = max(s.lastKept, a.Number)
 	} else {
 		err = s.dir.Discard(a)
@@ -241,11 +241,12 @@ func (s *state) conclude(run *Run, a record.Attempt) (err error) {
 	return errors.Join(err, s.save())
 }
 
-// isEvidence notes a run, and reports whether the outputs may name it. own is its end without the base's violations.
-func (s *state) isEvidence(a record.Attempt, own record.End) bool {
-	example := s.isExample(own)
-	worst := s.isWorst(*a.End)
-	first := s.isFirst(*a.End)
+// noteRun remembers what a run has shown, and reports whether the outputs may name its directory. own is its end
+// without the base's violations.
+func (s *state) noteRun(a record.Attempt, own record.End) (keep bool) {
+	example := s.noteInconclusive(own)
+	worst := s.noteEpisodes(*a.End)
+	first := s.noteSignatures(*a.End)
 
 	// Of two runs that show the same, the outputs name the one that began first.
 	overtaken := a.Number < s.lastKept
@@ -296,8 +297,8 @@ func (s *state) copyLedger(a record.Attempt) (flag string, err error) {
 	return "--ledger=" + input, s.System.Replace(input, tried.Encode)
 }
 
-// isFirst notes the signatures of a run, and reports whether this search had no run with one of them.
-func (s *state) isFirst(end record.End) (first bool) {
+// noteSignatures remembers the signatures of a run, and reports whether this search had no run with one of them.
+func (s *state) noteSignatures(end record.End) (first bool) {
 	for _, signature := range end.Signatures() {
 		first = first || !s.seen[signature]
 		s.seen[signature] = true
@@ -305,9 +306,9 @@ func (s *state) isFirst(end record.End) (first bool) {
 	return first
 }
 
-// isWorst reports whether a run has more episodes of a tolerated finding than any before it. It is the evidence if the
-// base turns out to have fewer.
-func (s *state) isWorst(end record.End) (worst bool) {
+// noteEpisodes remembers the episodes of a run's tolerated findings, and reports whether they set a record.
+// Such a run is the example if the base turns out to have fewer.
+func (s *state) noteEpisodes(end record.End) (worst bool) {
 	for signature, count := range end.Counts {
 		worst = worst || count.Episodes > s.mostEpisodes[signature]
 		s.mostEpisodes[signature] = max(count.Episodes, s.mostEpisodes[signature])
@@ -315,8 +316,8 @@ func (s *state) isWorst(end record.End) (worst bool) {
 	return worst && s.Base != nil
 }
 
-// isExample counts an inconclusive run, and reports whether it is one of the first few with its reason.
-func (s *state) isExample(end record.End) bool {
+// noteInconclusive counts an inconclusive run, and reports whether it is one of the first few with its reason.
+func (s *state) noteInconclusive(end record.End) (example bool) {
 	reason := end.Reason
 	if end.Exits != "" {
 		reason = checking.NodeExited
@@ -336,7 +337,7 @@ func (s *state) argsOf(seed uint64) []string {
 	return args
 }
 
-// learn enters a run into the ledger, plans to shrink its finding, and completes its description.
+// learn adds a run to the ledger, plans to shrink its finding, and completes its description.
 func (s *state) learn(run *Run) {
 	result := s.dir.Result()
 	for _, v := range run.End.Violations {
@@ -355,7 +356,7 @@ func (s *state) learn(run *Run) {
 			}
 		}
 		if h, _, err := history.ReadDir(filepath.Join(s.Out, run.Dir)); err == nil {
-			s.ledger.RecordFor(&s.this, h, *run.Summary)
+			s.ledger.RecordFor(&s.entry, h, *run.Summary)
 			s.queue(*run, h, result)
 		} else {
 			s.say("the ledger lacks what this run has tried: %v", err)
@@ -363,7 +364,7 @@ func (s *state) learn(run *Run) {
 	}
 
 	s.updateLedger(result)
-	s.ledger.Sample(&s.this)
+	s.ledger.Sample(&s.entry)
 	s.ended++
 	run.Number = s.ended
 	run.Elapsed = s.elapsed()

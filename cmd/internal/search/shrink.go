@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// Shrinking gets at most one part in shrinkShare of the budget of all jobs. One finding gets the time of leastRuns
+	// Shrinking gets at most one part in shrinkShare of the budget of all tasks. One finding gets the time of leastRuns
 	// to mostRuns runs, whose tries are shorter.
 	shrinkShare         = 3
 	leastRuns, mostRuns = 3, 10
@@ -45,9 +45,9 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 	}
 }
 
-// shrinkJob returns a job that shrinks the next finding, or nil if none is due. Until the last runs, shrinking keeps to
+// shrinkTask returns a task to shrink the next finding, or nil if none is due. Until the last runs, shrinking keeps to
 // its share of the time so far. Otherwise one early finding would delay the first runs, which find the most.
-func (s *state) shrinkJob(ctx context.Context, last bool) job {
+func (s *state) shrinkTask(ctx context.Context, last bool) task {
 	needed := s.Base != nil // the base may show a finding only with its reproducer
 	if s.Budget < leastBudget && !s.stopped && !needed {
 		return nil
@@ -55,7 +55,7 @@ func (s *state) shrinkJob(ctx context.Context, last bool) job {
 
 	for len(s.pending) > 0 {
 		left := s.Budget - s.elapsed()
-		share := s.Budget / shrinkShare * time.Duration(s.maxJobs())
+		share := s.Budget / shrinkShare * time.Duration(s.maxTasks())
 		allowed := min(max(mostRuns*s.usualRun(), s.Shrinker.Budget), share-s.shrinking, left)
 		early := s.running < (shrinkShare-1)*(s.shrinking+allowed) && allowed+s.usualRun() <= left
 		if allowed < leastRuns*s.usualRun() || early && !last {
@@ -81,8 +81,8 @@ func (s *state) openRun(dir, signature string) (run *reproducer.Run, seeded repr
 	return run, run.Seeded(s.Flags(run.Test.Options)), nil
 }
 
-// shrink returns the job that makes the reproducer of a finding, or nil if its run cannot be read.
-func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) job {
+// shrink returns the task that makes the reproducer of a finding, or nil if its run cannot be read.
+func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) task {
 	run, seeded, err := s.openRun(p.dir, p.signature)
 	if err != nil {
 		s.say("%s is not shrunk: %v", p.signature, err) // the user may have moved the run
@@ -90,7 +90,7 @@ func (s *state) shrink(ctx context.Context, p pending, allowed time.Duration) jo
 	}
 	s.say("shrinking %s for up to %s", p.signature, allowed.Round(time.Second))
 	began := time.Now()
-	s.shrinking += allowed // other jobs must not spend it meanwhile
+	s.shrinking += allowed // other tasks must not spend it meanwhile
 	shrinker := s.Shrinker
 	shrinker.Budget = allowed
 	shrinker.Pin = s.Pin

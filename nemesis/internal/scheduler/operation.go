@@ -156,7 +156,7 @@ var operations = withImpairedPeers([]operation{
 // their variants with an impaired peer.
 func Operations() (first, second []string) {
 	for _, o := range operations {
-		if o.name != trap.Base(o.name) {
+		if o.name != trap.WithoutPeerState(o.name) {
 			continue
 		}
 		if !o.onlySecond {

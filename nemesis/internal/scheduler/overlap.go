@@ -11,7 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/trap"
 )
 
-// An overlap is the plan of one meeting of operations.
+// An overlap is the plan to make operations coincide once.
 type overlap struct {
 	first operation
 	then  []operation // caused, in this order, while the first is held
@@ -32,7 +32,7 @@ func (o *overlaps) plan(r *rand.Rand) overlap {
 	l := overlap{
 		first:     first,
 		then:      append(o.fillers(r, first, second), second),
-		words:     strings.ToLower(strings.Join(o.functions[trap.Base(first.name)], "|")),
+		words:     strings.ToLower(strings.Join(o.functions[trap.WithoutPeerState(first.name)], "|")),
 		mustCrash: o.mustCrash(r, first, second),
 		quiet:     r.IntN(8) == 0 || first.topic == storage && r.IntN(3) == 0,
 	}
@@ -193,7 +193,7 @@ func (l overlap) hold(r *rand.Rand) step {
 		key, nodes := faultKey{holdInside, subject}, p.roles[subject]
 		p.starting, p.background[key] = &key, true
 		return fault.Move{Start: &fault.Fault{
-			Family: "freeze", Shape: trap.Base(l.first.name), Aim: subject, Nodes: nodes,
+			Family: "freeze", Shape: trap.WithoutPeerState(l.first.name), Aim: subject, Nodes: nodes,
 			Deeds: []fault.Action{{Kind: trap.FreezeAction, Nodes: nodes, With: with}},
 		}}, true
 	}

@@ -120,8 +120,8 @@ func TestEveryPairOfOperationsCanMeet(t *testing.T) {
 			o := *all
 			o.firsts, o.seconds = []operation{first}, []operation{second}
 			e := enact(t, o.scenario, seed, ableView(3+int(seed%3)), true)
-			require.Equal(t, "do|"+trap.Base(first.name), e.Inside)
-			if kind := kinds[second.name]; kind != "" && !first.ends && first.name == trap.Base(first.name) {
+			require.Equal(t, "do|"+trap.WithoutPeerState(first.name), e.Inside)
+			if kind := kinds[second.name]; kind != "" && !first.ends && first.name == trap.WithoutPeerState(first.name) {
 				// Otherwise the simulated subject or leader may be down.
 				require.True(t, slices.ContainsFunc(e.held, func(a fault.Action) bool {
 					return a.Kind == kind || kind == "kill" && a.Kind == "lose-power"
@@ -132,18 +132,18 @@ func TestEveryPairOfOperationsCanMeet(t *testing.T) {
 }
 
 func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
-	c, tried := builtIn(), map[trap.Meeting]int{}
-	meeting := func(first, second string) trap.Meeting {
-		return trap.Meeting{Site: trap.Site{Operation: first, Point: "point"}, Then: second}
+	c, tried := builtIn(), map[trap.Overlap]int{}
+	overlapOf := func(first, second string) trap.Overlap {
+		return trap.Overlap{Site: trap.Site{Operation: first, Point: "point"}, Then: second}
 	}
 	for _, first := range operations {
 		for _, second := range operations {
-			tried[meeting(first.name, second.name)] = 1000
+			tried[overlapOf(first.name, second.name)] = 1000
 		}
 	}
-	tried[meeting("defragment", "election")] = 3
+	tried[overlapOf("defragment", "election")] = 3
 	freeze := c.Families["freeze"]
-	freeze.Counts = trap.Counts{Meetings: tried}
+	freeze.Counts = trap.Counts{Overlaps: tried}
 	c.Families["freeze"] = freeze
 	e := enact(t, overlapsOf(t, c, ableView(3)), 1, ableView(3), true)
 	require.Equal(t, []string{"defragment", "election"}, []string{e.During, e.Then[len(e.Then)-1]})

@@ -57,24 +57,24 @@ func newOverlaps(c Catalogue, v fault.View) *overlaps {
 
 // remember takes the attempts of earlier runs.
 func (o *overlaps) remember(counts trap.Counts) {
-	for m, n := range counts.Meetings {
+	for m, n := range counts.Overlaps {
 		o.tried[[2]string{m.Operation, m.Then}] += n
 	}
 	for site, attempts := range counts.Attempts {
-		k := o.known[trap.Base(site.Operation)]
+		k := o.known[trap.WithoutPeerState(site.Operation)]
 		if site.Point == trap.Nowhere {
 			k.misses += attempts
 		} else {
 			k.catches += attempts
 		}
-		hasHealthyPeer := site.Operation == trap.Base(site.Operation) // that variant has all failpoints
+		hasHealthyPeer := site.Operation == trap.WithoutPeerState(site.Operation) // that variant has all failpoints
 		if site.Point != trap.Nowhere && hasHealthyPeer {
 			k.points++
 			if trap.InPackage(site.Point, raftPackage) {
 				k.inLibrary++
 			}
 		}
-		o.known[trap.Base(site.Operation)] = k
+		o.known[trap.WithoutPeerState(site.Operation)] = k
 	}
 }
 
@@ -103,8 +103,8 @@ func (o *overlaps) possible(first, second operation) bool {
 	if first.ends && (second.ends || second.writes || second.resumes) {
 		return false
 	}
-	twoImpaired := first.name != trap.Base(first.name) && second.name != trap.Base(second.name)
-	if second.name == failName && (first.topic != storage || len(o.functions[trap.Base(first.name)]) == 0) {
+	twoImpaired := first.name != trap.WithoutPeerState(first.name) && second.name != trap.WithoutPeerState(second.name)
+	if second.name == failName && (first.topic != storage || len(o.functions[trap.WithoutPeerState(first.name)]) == 0) {
 		return false
 	}
 	mustResume := first.ends || second.resumes || second.ends && second.name != crashName
@@ -114,7 +114,7 @@ func (o *overlaps) possible(first, second operation) bool {
 
 // onlyInLibrary reports whether a careful overlap cannot hold an operation and let it resume.
 func (o *overlaps) onlyInLibrary(op operation) bool {
-	k := o.known[trap.Base(op.name)]
+	k := o.known[trap.WithoutPeerState(op.name)]
 	return o.careful && k.misses > 0 && k.points > 0 && k.inLibrary == k.points
 }
 
@@ -141,7 +141,7 @@ func (o *overlaps) weight(first, second operation) float64 {
 	}
 	for _, op := range []operation{first, second} {
 		weight /= 1 + op.slowness
-		if op.name != trap.Base(op.name) {
+		if op.name != trap.WithoutPeerState(op.name) {
 			weight /= 2
 		}
 	}
@@ -151,8 +151,8 @@ func (o *overlaps) weight(first, second operation) float64 {
 // yield rates a first operation by the number of places at which it can be held, and by how often that has worked.
 func (o *overlaps) yield(first operation) float64 {
 	const fewestPoints, mostPoints = 10, 30 // or the load, which passes hundreds, would take all the time
-	k := o.known[trap.Base(first.name)]
-	if len(o.functions[trap.Base(first.name)]) == 0 { // its holds are guesses
+	k := o.known[trap.WithoutPeerState(first.name)]
+	if len(o.functions[trap.WithoutPeerState(first.name)]) == 0 { // its holds are guesses
 		return fewestPoints
 	}
 	if k.catches+k.misses == 0 {
@@ -185,12 +185,12 @@ func (o *overlaps) fillers(r *rand.Rand, first, second operation) []operation {
 
 // mustCrash decides whether a careful overlap ends with a crash. Otherwise it holds a goroutine outside the library.
 func (o *overlaps) mustCrash(r *rand.Rand, first, second operation) bool {
-	switch k := o.known[trap.Base(first.name)]; {
+	switch k := o.known[trap.WithoutPeerState(first.name)]; {
 	case !o.careful || first.ends || second.resumes:
 		return false
 	case second.ends: // a shutdown lets the goroutine resume
 		return second.name == crashName
-	case len(o.functions[trap.Base(first.name)]) == 0:
+	case len(o.functions[trap.WithoutPeerState(first.name)]) == 0:
 		return r.IntN(2) == 0
 	case o.onlyInLibrary(first):
 		return true

@@ -205,7 +205,7 @@ func (c *Chooser) forAttempt(in server, s FreezeSettings, patience time.Duration
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isKnown := func(p failpoint.Point) bool {
-		_, passed := c.counts.Attempts[Site{Base(s.During), p.Name}]
+		_, passed := c.counts.Attempts[Site{WithoutPeerState(s.During), p.Name}]
 		return passed || s.insideLists(p.Name)
 	}
 	known, seldom := usable.filter(isKnown), rare(usable)

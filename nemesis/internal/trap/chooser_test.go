@@ -66,7 +66,7 @@ func TestHoldsWalkThroughAnOperation(t *testing.T) {
 		c.counts.Add(Attempt{FreezeSettings: s, Point: reached[0]})
 	}
 	for _, p := range passed {
-		require.Positive(t, c.counts.Meetings[Meeting{Site{"defragment", p.Name}, "crash"}], p.Name)
+		require.Positive(t, c.counts.Overlaps[Overlap{Site{"defragment", p.Name}, "crash"}], p.Name)
 	}
 	require.Less(t, c.counts.Attempts[Site{"defragment", Nowhere}], 12)
 }

@@ -14,12 +14,12 @@ import (
 
 // These operations need special traps.
 const (
-	Load  = "load"  // serving calls; unlike the other operations, it is held in busy code
+	Load  = "load"  // serving calls; only its traps also use failpoints that are passed often
 	Error = "error" // a failure of the node's next disk call or connection
 )
 
-// Base returns the name of an operation without the state of its peer: "send-snapshot" for "send-snapshot/stalled".
-func Base(operation string) string {
+// WithoutPeerState shortens the name of an operation, such as "send-snapshot/stalled" to "send-snapshot".
+func WithoutPeerState(operation string) string {
 	base, _, _ := strings.Cut(operation, "/")
 	return base
 }
@@ -30,17 +30,17 @@ type Site struct{ Operation, Point string }
 // Nowhere is the Point of the attempts that caught nothing.
 const Nowhere = ""
 
-// A Meeting is a hold at a site, and another operation that was caused meanwhile.
-type Meeting struct {
+// An Overlap is a hold at a site, and another operation that was caused meanwhile.
+type Overlap struct {
 	Site
 	Then string
 }
 
-// Counts has the outcomes of attempts. Only the value from [Counts.Clone] can be added to.
+// Counts has the outcomes of attempts. [Counts.Add] needs maps that are not nil, which [Counts.Clone] provides.
 type Counts struct {
 	// Attempts has a key for each site that is known, even if no attempt has ended there.
 	Attempts map[Site]int
-	Meetings map[Meeting]int
+	Overlaps map[Overlap]int
 	// InVain counts the attempts that were meant to catch at a site, and did not.
 	InVain map[Site]int
 	// Fatal counts the errors at a site after which the server exited.
@@ -49,7 +49,7 @@ type Counts struct {
 
 // Clone returns a copy without nil maps.
 func (c Counts) Clone() Counts {
-	return Counts{Attempts: clone(c.Attempts), Meetings: clone(c.Meetings), InVain: clone(c.InVain), Fatal: clone(c.Fatal)}
+	return Counts{Attempts: clone(c.Attempts), Overlaps: clone(c.Overlaps), InVain: clone(c.InVain), Fatal: clone(c.Fatal)}
 }
 
 func clone[K comparable](counts map[K]int) map[K]int { return maps.Collect(maps.All(counts)) }
@@ -60,7 +60,7 @@ type Attempt struct {
 	Evidence Evidence
 	// Point is where it caught a goroutine, or [Nowhere].
 	Point string
-	// CutShort is set if the load ended during the hold, so that the other operations may not have taken place.
+	// CutShort is set if no fault began after the hold. The load may then have ended before the other operations.
 	CutShort bool
 	// Fatal is set if the goroutine got an error, and its process exited.
 	Fatal bool
@@ -80,7 +80,7 @@ type Evidence struct {
 func (c Counts) Add(a Attempt) {
 	for operation, points := range a.Evidence.Passes {
 		for _, point := range points {
-			c.Attempts[Site{operation, point}] += 0
+			c.markKnown(Site{operation, point})
 		}
 	}
 	site := Site{a.During, a.Point}
@@ -93,23 +93,26 @@ func (c Counts) Add(a Attempt) {
 
 	c.Attempts[site]++
 	if a.Point != Nowhere {
-		c.Attempts[Site{Base(a.During), a.Point}] += 0
+		c.markKnown(Site{WithoutPeerState(a.During), a.Point})
 	}
 	for _, then := range a.Then {
-		c.Meetings[Meeting{site, then}]++
+		c.Overlaps[Overlap{site, then}]++
 	}
 	for _, point := range a.Evidence.Missed {
 		c.InVain[Site{a.During, point}]++
 	}
 }
 
-// effort returns how much was spent on a failpoint of an operation. A meeting with the same last operation counts more
-// than other meetings, and so does a wait in vain.
+// markKnown gives a site a key in Attempts, without counting an attempt.
+func (c Counts) markKnown(site Site) { c.Attempts[site] += 0 }
+
+// effort returns how much was spent on a failpoint of an operation. Each attempt counts once. A wait in vain adds two,
+// and so does each earlier overlap with the operation that these settings cause last.
 func (c Counts) effort(s FreezeSettings, point string) float64 {
 	site := Site{s.During, point}
 	effort := c.Attempts[site] + 2*c.InVain[site]
 	if len(s.Then) > 0 {
-		effort += 2 * c.Meetings[Meeting{site, s.Then[len(s.Then)-1]}]
+		effort += 2 * c.Overlaps[Overlap{site, s.Then[len(s.Then)-1]}]
 	}
 	if s.getsError() { // a server that gives up there has no handler to test
 		effort += 10 * c.Fatal[site]
@@ -136,8 +139,10 @@ func AttemptsOf(h *history.History) iter.Seq[Attempt] {
 			a := Attempt{FreezeSettings: s, CutShort: faults[len(faults)-1].Began < f.Healing}
 			var caught map[string][]string
 			_ = json.Unmarshal(f.Pinned[0][caughtSetting], &caught) // it is missing if nothing was caught
-			_ = json.Unmarshal(f.Evidence, &a.Evidence)             // without evidence, the hold is not credited
-			a.Point = append(caught[node], Nowhere)[0]
+			_ = json.Unmarshal(f.Evidence, &a.Evidence)             // only operations with known functions have it
+			if points := caught[node]; len(points) > 0 {
+				a.Point = points[0]
+			}
 			a.Fatal = s.getsError() && slices.ContainsFunc(h.Notes().Exits, func(e history.Said[history.Exit]) bool {
 				return e.Node == node && e.At >= f.Began && e.At-exitWait <= f.Healing
 			})

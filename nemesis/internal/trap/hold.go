@@ -59,7 +59,7 @@ func (c *Chooser) Freeze(ctx context.Context, in *fault.Injection, nodes []strin
 	}
 	release()
 	err := errors.Join(append(errs, failpoint.ErrNotReached)...)
-	in.DidNot(missedEvidence, err.Error())
+	in.DidNot(noCatchEvidence, err.Error())
 	return err
 }
 
@@ -225,7 +225,7 @@ func holdOne(
 		err = failpoint.ErrNotReached
 	}
 	if err != nil {
-		in.DidNot(missedEvidence, err.Error())
+		in.DidNot(noCatchEvidence, err.Error())
 		return catch{}, err
 	}
 

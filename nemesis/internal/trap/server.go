@@ -24,7 +24,7 @@ type server struct {
 	points points
 }
 
-// open lists the failpoints of a node. It fails if one of the names is that of a statement which the server lacks.
+// open lists the failpoints of a node. It checks the names with [points.requireStatements].
 func open(ctx context.Context, n node.Node, names ...string) (server, error) {
 	setter, ok := n.(node.FailpointSetter)
 	if !ok {
@@ -66,8 +66,11 @@ func (s server) setAndWait(ctx context.Context, t failpoint.Trap) (catch, error)
 // catchOf waits for the catch of a trap that is set.
 func (s server) catchOf(awaitHit func() (string, error)) (catch, error) {
 	name, err := awaitHit()
-	unlisted := failpoint.Point{Name: name}
-	return catch{s.name, append(s.points.among(name), unlisted)[0]}, err
+	place := failpoint.Point{Name: name}
+	if listed := s.points.among(name); len(listed) > 0 {
+		place = listed[0]
+	}
+	return catch{s.name, place}, err
 }
 
 // points are the failpoints of a server.
@@ -91,13 +94,13 @@ func (all points) names() (names []string) {
 	return names
 }
 
-// requireStatements fails if a name is that of a statement which the server lacks.
+// requireStatements fails if a name of the form "function~statement" matches no failpoint. It ignores other names.
 func (all points) requireStatements(names ...string) error {
 	for _, name := range names {
 		function, _, ofStatement := strings.Cut(name, "~")
-		others := all.filter(func(p failpoint.Point) bool { return strings.HasPrefix(p.Name, function+"~") })
-		if ofStatement && len(others.among(name)) == 0 {
-			return fmt.Errorf("%q: %w; its function has %s", name, errNoStatement, others.list())
+		inFunction := all.filter(func(p failpoint.Point) bool { return strings.HasPrefix(p.Name, function+"~") })
+		if ofStatement && len(inFunction.among(name)) == 0 {
+			return fmt.Errorf("%q: %w; its function has %s", name, errNoStatement, inFunction.list())
 		}
 	}
 	return nil
@@ -117,7 +120,7 @@ type catch struct {
 }
 
 // These are keys of stored evidence and settings.
-const missedEvidence, caughtSetting = "did_not_stand", "caught"
+const noCatchEvidence, caughtSetting = "did_not_stand", "caught"
 
 // recordSources adds the files, lines and numbered names of places to the evidence.
 func recordSources(in *fault.Injection, catches []catch) {

@@ -180,7 +180,7 @@ func (st *stop) request(ctx context.Context, n node.Node) {
 // record adds the catches to the evidence. It fails if there are none.
 func (st *stop) record() error {
 	if len(st.missed) > 0 {
-		st.in.DidNot(missedEvidence, st.missed)
+		st.in.DidNot(noCatchEvidence, st.missed)
 	}
 	if len(st.catches) == 0 {
 		return errors.Join(st.errs...)

@@ -3,6 +3,7 @@ package search
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -225,4 +226,23 @@ func TestAFailedWriteStopsAllJobs(t *testing.T) {
 		require.Equal(t, reports.Broken, finish(t, s).Worst())
 		require.Len(t, sys.Calls, 3)
 	})
+}
+
+func TestAFailedWriteConcludesTheRunThatWaitsForTheBase(t *testing.T) {
+	s := withBase(scripted(t.TempDir(), "log/a"), nil)
+	sys := systemOf(s)
+	sys.BeforeWrite = func(bool) error {
+		recorded, _ := os.ReadFile(filepath.Join(s.Out, reports.RecordFile)) // it is missing at first
+		if strings.Contains(string(recorded), "log/a") {
+			return context.DeadlineExceeded
+		}
+		return nil
+	}
+	var concluded []Run
+	s.Ended = func(r Run) { concluded = append(concluded, r) }
+
+	finish(t, s)
+	require.Len(t, sys.Calls, 1, "the base is not tried")
+	require.Len(t, concluded, 1)
+	require.Equal(t, reports.Failed, concluded[0].End.Status)
 }
