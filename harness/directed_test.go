@@ -268,24 +268,28 @@ func TestVariableLoad(t *testing.T) {
 	})
 }
 
+// ambushKind waits for two seconds. It then takes effect, except in n1.
+var ambushKind = fault.ActionKind{
+	Waits: true,
+	Takes: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
+	Do: func(ctx context.Context, in *fault.Injection, a fault.Action) error {
+		if !wait.Sleep(ctx, 2*time.Second) || a.Nodes[0] == "n1" {
+			return errors.New("nothing came")
+		}
+		in.Saw("held", a.Nodes)
+		return nil
+	},
+}
+
+func ambush(node string) *fault.Fault {
+	return &fault.Fault{Family: "ambush", Nodes: []string{node}, Deeds: []fault.Action{{Kind: "ambush", Nodes: []string{node}}}}
+}
+
 // A fault that waits is in the history only from its effect on, and not at all if it misses or is withdrawn.
 func TestAFaultThatWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
-		test.Lanes[0].Deeds["ambush"] = fault.ActionKind{
-			Waits: true,
-			Takes: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
-			Do: func(ctx context.Context, in *fault.Injection, a fault.Action) error {
-				if !wait.Sleep(ctx, 2*time.Second) || a.Nodes[0] == "n1" {
-					return errors.New("nothing came")
-				}
-				in.Saw("held", a.Nodes)
-				return nil
-			},
-		}
-		ambush := func(node string) *fault.Fault {
-			return &fault.Fault{Family: "ambush", Nodes: []string{node}, Deeds: []fault.Action{{Kind: "ambush", Nodes: []string{node}}}}
-		}
+		test.Lanes[0].Deeds["ambush"] = ambushKind
 		p := &plan{moves: []fault.Move{
 			{Start: ambush("n1"), Wait: time.Hour},
 			{Start: ambush("n2"), Wait: time.Second},
@@ -306,6 +310,34 @@ func TestAFaultThatWaits(t *testing.T) {
 		require.Equal(t, []string{"n3"}, faults[0].Took.Frozen)
 		require.True(t, faults[0].Confirmed)
 		require.InDelta(t, faults[0].InForce, faults[0].Began, float64(time.Millisecond))
+	})
+}
+
+// A fault may take effect while its director decides to withdraw it. It then stays, so that it lasts long enough to count.
+func TestALateWithdrawal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
+		test.Lanes[0].Deeds["ambush"] = ambushKind
+		decideUntilTheEffect := func(fault.View) bool {
+			time.Sleep(time.Second)
+			synctest.Wait()
+			return true
+		}
+		p := &plan{after: map[int]func(fault.View) bool{1: decideUntilTheEffect}, moves: []fault.Move{
+			{Start: ambush("n2"), Wait: time.Second},
+			{Heal: []int{0}, Wait: time.Hour},
+			{Wait: time.Second},
+			{Heal: []int{0}, Wait: time.Hour},
+		}}
+		test.Lanes[0].Direct = func() fault.Director { return p }
+		h, _, err := run(t, t.Context(), test)
+		require.NoError(t, err)
+
+		require.True(t, p.views[1].Standing[0].Changing, "the director saw it waiting")
+		faults := h.Notes().Faults
+		require.Len(t, faults, 1)
+		require.True(t, faults[0].Confirmed, faults[0].Err)
+		require.InDelta(t, time.Second, faults[0].Healing-faults[0].InForce, float64(time.Millisecond))
 	})
 }
 

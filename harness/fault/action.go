@@ -29,7 +29,8 @@ type ActionKind struct {
 	Maintenance bool
 	// Waits says that the action has no effect until some event, and that Do returns at that event. Its fault enters
 	// the history only then, so that checkers excuse nothing while it waits. A [Director] can withdraw it meanwhile, by
-	// healing it. If the event does not come, a director's fault ends without a trace.
+	// healing it. If the event does not come, a director's fault ends without a trace. If it comes before the withdrawal,
+	// the fault stays until it is healed again.
 	Waits bool
 	// Takes returns the impact of an action while it is in effect. It must be pure, and refuse unknown settings.
 	Takes func(d Action) (Impact, error)

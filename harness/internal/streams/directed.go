@@ -60,7 +60,7 @@ func (d *directedDriver) run(ctx, whole context.Context, mayEnd func()) {
 		if ctx.Err() != nil {
 			return
 		}
-		d.start(ctx, move)
+		d.start(ctx, move, view)
 		if len(move.Probe) > 0 && move.Start == nil && len(move.Heal) == 0 {
 			s.env.Probe(move.Probe, s.faults.undisturbed())
 		}
@@ -69,10 +69,14 @@ func (d *directedDriver) run(ctx, whole context.Context, mayEnd func()) {
 }
 
 // start carries out a move in the background: it injects the new fault, and then heals the faults that the move names.
-// It ignores faults that do not exist, or are being injected or healed already.
-func (d *directedDriver) start(ctx context.Context, m fault.Move) {
+// It ignores faults that do not exist, or were being injected or healed in the director's view. A withdrawal that comes
+// too late thus leaves its fault in effect. To heal it at once would record a fault that is too short to count.
+func (d *directedDriver) start(ctx context.Context, m fault.Move, v fault.View) {
 	s := d.stream
-	ending := s.faults.claim(func(id int) bool { return slices.Contains(m.Heal, id) })
+	ending := s.faults.claim(func(id int) bool {
+		wasChanging := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.ID == id && f.Changing })
+		return slices.Contains(m.Heal, id) && !wasChanging
+	})
 	for _, id := range m.Heal {
 		if withdraw, ok := d.withdrawals.Load(id); ok {
 			withdraw.(context.CancelFunc)()
