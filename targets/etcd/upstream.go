@@ -217,7 +217,7 @@ var upstreamBugs = []target.UpstreamBug{
 	{
 		ID: "etcd/unanswered-snapshot", Ref: unreported, About: "a follower hangs if its answer to a snapshot is lost",
 		Link:     "docs/project/findings.md#a-follower-gets-no-entries-after-an-unanswered-snapshot",
-		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"recovery/no-recovery/member-hangs"},
+		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"recovery/no-recovery/member-hangs", "wire/neglected-follower"},
 	},
 	{
 		ID: "etcd/early-compaction", Ref: unreported, About: "a member panics if it compacts before it has started",

@@ -102,10 +102,12 @@ func (s *withStalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.
 	if share > 2*stalledShare {
 		return nil
 	}
+	// Each process runs its start once, so that code would otherwise get most of the stalls. It still gets some when no
+	// member answers, unless a known bug is there.
+	sparesStart := len(v.Statuses) > 0 || slices.Contains(v.Avoid, target.SlowStart)
 	for _, name := range v.Up {
-		// Each process runs its start once, so that code would otherwise get most of the stalls.
 		_, answers := v.Statuses[name]
-		starting := !answers && len(v.Statuses) > 0
+		starting := sparesStart && !answers
 		waits := slices.ContainsFunc(own, func(f fault.Active) bool { return isWaiting(f) && f.Fault.Nodes[0] == name })
 		if !s.wanted(v, name) || waits || starting || v.Elapsed < s.armed[name]+rearmInterval {
 			continue

@@ -85,6 +85,26 @@ func TestStallsGoAlongWithASearch(t *testing.T) {
 	require.Positive(t, runWithStalls(t, v, 200*time.Millisecond).stalls)
 }
 
+func TestNoStallDelaysAStartWithAKnownBug(t *testing.T) {
+	v := searchView(3)
+	v.Seed = seedFor(onDefault)
+	v.Elapsed = time.Second
+	v.Statuses = nil // all members have just restarted
+	arm := func() *fault.Fault {
+		s := Search(builtIn()).(*withStalls)
+		r := rand.New(rand.NewPCG(1, 1))
+		s.inner.Next(r, v) // stalls begin when the search has chosen its focus
+		return s.arm(r, v, nil)
+	}
+	require.NotNil(t, arm())
+
+	v.Avoid = []string{target.SlowStart}
+	require.Nil(t, arm())
+
+	v.Statuses = map[string]history.Status{"n2": {}}
+	require.Equal(t, []string{"n2"}, arm().Nodes)
+}
+
 func TestNoStallDeposesALeaderThatIsKept(t *testing.T) {
 	v := searchView(3)
 	v.Seed = seedFor(onMishaps)
