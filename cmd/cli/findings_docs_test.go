@@ -96,7 +96,8 @@ func TestBugsThatAreOnlyNamed(t *testing.T) {
 		{"etcd@v3.5.4", "kv/wrong-answer/revision-made-twice", "etcd#14370"},
 		{"etcd@v3.5.7", "watch/broken-watch/event-after-progress", "etcd#15220"},
 		{"consul@v1.22.7", "recovery/no-recovery/member-hangs", "consul/failed-transfer"},
-		{"consul@v1.22.7", "recovery/no-recovery", "hashicorp/raft#697"},
+		{"consul@v1.22.7", "recovery/no-recovery", "consul/sealed-segment"},
+		{"consul@v1.14.0", "recovery/no-recovery", "hashicorp/raft#697"},
 	} {
 		name, _, _ := strings.Cut(c.target, "@")
 		bugs := a.Targets[name].KnownBugs

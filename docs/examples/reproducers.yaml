@@ -4,6 +4,7 @@ about: the races of etcd and Consul in docs/project/findings.md
 runs:
   - reproducer: docs/examples/reproducers/etcd-22442.yaml
   - reproducer: docs/examples/reproducers/etcd-early-compactor.yaml
+  - reproducer: docs/examples/reproducers/etcd-empty-store.yaml
   - reproducer: docs/examples/reproducers/etcd-expiry-during-renewal.yaml
   - reproducer: docs/examples/reproducers/etcd-hung-disk.yaml
   - reproducer: docs/examples/reproducers/etcd-late-promotion.yaml

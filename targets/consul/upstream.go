@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/mod/semver"
-
 	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/libraries"
@@ -14,13 +12,10 @@ import (
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	bolt := strings.Contains(strings.Join(t.Flags, " "), `"boltdb"`)
-	mayBeBolt := bolt || t.ownFile || len(t.Others) > 0 || semver.Compare(t.version, firstWithWAL) < 0
 	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), func(b target.UpstreamBug) bool {
 		switch b.Ref {
 		case "consul/regained-leadership", libraries.LateConfirmation: // weaker reads may be stale anyway
 			return t.Consistency != Consistent
-		case "hashicorp/raft#697": // with raft-wal, a snapshot deletes the whole log
-			return !mayBeBolt
 		case "consul/sealed-segment":
 			return bolt
 		}
@@ -34,7 +29,14 @@ const lastSeen = "v1.22.7"
 
 // upstreamBugs are the known bugs of Consul's releases that sunder can observe. If one has no upstream issue, Ref
 // names it in docs/project/findings.md. That page also has the measurements from which the bounds follow.
-var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamBug{
+var upstreamBugs = slices.Concat([]target.UpstreamBug{
+	{
+		// A summary names only the first bug with a signature, so the bug of the default log store precedes raft#697.
+		Ref: "consul/sealed-segment", About: "a server that crashes at the end of a log segment cannot append",
+		Link:  "docs/project/findings.md#a-crash-at-the-end-of-a-log-segment-stops-a-server",
+		Since: "v1.15.0", LastSeen: lastSeen, Signatures: libraries.CannotAppend,
+	},
+}, libraries.HashicorpRaftBugs, []target.UpstreamBug{
 	{
 		Ref: "consul/parent-tombstone", About: "a blocking query on a prefix does not wake when a shorter one is deleted",
 		LastSeen: lastSeen, Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
@@ -66,11 +68,6 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 		Ref:      "consul/regained-leadership",
 		About:    "a server that regains leadership can answer consistent reads from old state",
 		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
-	},
-	{
-		Ref: "consul/sealed-segment", About: "a server that crashes at the end of a log segment cannot append",
-		Link:  "docs/project/findings.md#a-crash-at-the-end-of-a-log-segment-stops-a-server",
-		Since: "v1.15.0", LastSeen: lastSeen, Signatures: libraries.CannotAppend,
 	},
 	{
 		Ref: "consul/failed-transfer", About: "a new leader whose transfer fails refuses consistent reads for a minute",

@@ -66,11 +66,8 @@ func TestBugsOfALogStore(t *testing.T) {
 		server *Target
 		want   []string
 	}{
-		"the default":         {&Target{version: DefaultVersion}, []string{sealed}},
-		"BoltDB":              {&Target{version: DefaultVersion, Flags: []string{`-hcl=raft_logstore { backend="boltdb" }`}}, []string{loop}},
-		"the user's file":     {&Target{version: DefaultVersion, deployment: deployment{ownFile: true}}, []string{loop, sealed}},
-		"an earlier version":  {&Target{version: "v1.18.0"}, []string{loop, sealed}},
-		"after an old server": {&Target{version: DefaultVersion, Others: []string{"v1.18.0"}}, []string{loop, sealed}},
+		"the default": {&Target{version: DefaultVersion}, []string{sealed, loop}},
+		"BoltDB":      {&Target{version: DefaultVersion, Flags: []string{`-hcl=raft_logstore { backend="boltdb" }`}}, []string{loop}},
 	} {
 		var names []string
 		bugs, _ := c.server.UpstreamBugs()

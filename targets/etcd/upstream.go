@@ -15,8 +15,15 @@ import (
 
 // UpstreamBugs implements [target.UpstreamBugLister].
 func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
-	lacksAuth := func(b target.UpstreamBug) bool { return b.Ref == "etcd#14571" && t.access.Secret == "" }
-	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), lacksAuth)
+	bugs := slices.DeleteFunc(slices.Clone(upstreamBugs), func(b target.UpstreamBug) bool {
+		switch b.Name() {
+		case "etcd#14571":
+			return t.access.Secret == ""
+		case "etcd/empty-store-alarm":
+			return t.setting("corrupt-check-time") == "" && t.setting("experimental-corrupt-check-time") == ""
+		}
+		return false
+	})
 	for i, b := range bugs {
 		if b.ID == "etcd/early-compaction" && t.onlyHoldsDelayStart() && t.compactsSoonAfterStart() {
 			bugs[i].Trigger = target.SlowStart
@@ -224,6 +231,11 @@ var upstreamBugs = []target.UpstreamBug{
 		Link: "docs/project/findings.md#a-compaction-during-the-start-ends-in-a-panic", LastSeen: lastSeen,
 		Signatures: []string{"log/panic/nil-dereference/etcdserver-etcdserver-processinternalraftrequestonce/" +
 			"etcdserver-etcdserver-compact/v3compactor-periodic-run"},
+	},
+	{
+		ID: "etcd/empty-store-alarm", Ref: unreported, About: "a store without keys can raise a false alarm of corruption",
+		Link: "docs/project/findings.md#a-store-without-keys-raises-a-false-alarm", LastSeen: lastSeen,
+		Signatures: []string{"log/panic/same-compact-revision-then-hashes-must-match", "log/panic/found-hash-mismatch"},
 	},
 	{
 		ID: "etcd#20615", Ref: "what remains of etcd#20615",

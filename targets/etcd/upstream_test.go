@@ -56,6 +56,17 @@ func TestCausesOfAStaleRead(t *testing.T) {
 	require.Equal(t, []string{"etcd#20418", "etcd#14571"}, causes(server, 3))
 }
 
+// Without the periodic check, a corruption must not be explained by the bug of that check.
+func TestOnlyThePeriodicCheckRaisesAFalseAlarm(t *testing.T) {
+	for flags, want := range map[string]bool{"": false, "--corrupt-check-time=3s": true} {
+		server, err := New(lastSeen, false, strings.Fields(flags))
+		require.NoError(t, err)
+		bugs, _ := server.UpstreamBugs()
+		named := slices.ContainsFunc(bugs, func(b target.UpstreamBug) bool { return b.ID == "etcd/empty-store-alarm" })
+		require.Equal(t, want, named, flags)
+	}
+}
+
 func TestOnlyAShortRetentionAvoidsSlowStarts(t *testing.T) {
 	for retention, want := range map[string]bool{
 		"2s": true, "10s": true, "0": false, "1": false, "5m": false, "2s --feature-gates=InitialCorruptCheck=true": false,
