@@ -52,13 +52,13 @@ func TestCouldMiss(t *testing.T) {
 		{signature: crash, example: (&Conditions{Faults: map[string]time.Duration{"kill": 2}}).Until(1)},
 		{signature: crash, test: etcd, example: &Conditions{Workloads: []string{"kv", "lease"}}, why: "workload lease"},
 		{signature: crash, example: &Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}, why: "race"},
-		{signature: crash, test: avoiding, why: "trigger of #1"},
-		{signature: crash + "/f/g", test: avoiding, why: "trigger of #1"},
+		{signature: crash, test: avoiding, why: "avoided provoking #1"},
+		{signature: crash + "/f/g", test: avoiding, why: "avoided provoking #1"},
 		{signature: "log/panic/y", test: avoiding},
-		{signature: "log/panic/y", test: avoiding, example: &Conditions{Triggered: []string{"#1"}}, why: "trigger of #1"},
+		{signature: "log/panic/y", test: avoiding, example: &Conditions{Triggered: []string{"#1"}}, why: "avoided provoking #1"},
 		{signature: crash, test: avoiding, example: &Conditions{Avoided: map[string][]string{"#1": {crash}}}},
 		{signature: crash, test: avoidingShared},
-		{signature: crash, test: avoidingShared, example: &Conditions{Triggered: []string{"#1"}}, why: "trigger of #1"},
+		{signature: crash, test: avoidingShared, example: &Conditions{Triggered: []string{"#1"}}, why: "avoided provoking #1"},
 	} {
 		run := Run{History: &history.History{}}
 		note := func(f string, value any) {
