@@ -46,11 +46,11 @@ var RemovedMember = excuse.DeclarePrecondition(removals, excuse.Rule{
 func removals(l *excuse.Ledger) (all []excuse.Window) {
 	for _, f := range l.Notes().Faults {
 		for _, node := range f.Took.Erased {
-			w := excuse.Window{Node: node, From: f.Began, To: f.Healed}
+			w := l.Erasure(f, node)
 			switch at, ok := l.Removed(w); {
 			case ok:
 				w.To = excuse.ReadBy(at)
-			case f.Confirmed || f.Nothing:
+			case f.Nothing, f.Confirmed && !excuse.RequestedRemoval(f):
 				continue
 			default:
 				// The member may apply its removal long before the harness learns of it, and a live checker looks meanwhile.

@@ -115,7 +115,7 @@ func (l *Ledger) metFailedDisk(c crash.Crash) bool {
 
 // inheritedIDs returns the periods in which the replacement of a member has no ID other than its predecessor's.
 func inheritedIDs(l *Ledger) (all []Window) {
-	for _, w := range l.during(erased) {
+	for _, w := range l.erasures() {
 		removed, ok := l.Removed(w)
 		if !ok {
 			continue

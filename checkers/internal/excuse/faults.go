@@ -20,10 +20,14 @@ func (l *Ledger) during(selects func(history.Impact) []string) (all []Window) {
 			continue
 		}
 		for _, node := range selects(f.Took) {
-			all = append(all, Window{node, f.Began, f.Healed, fmt.Sprintf("%s at %.3f s", f.F, f.Began.Seconds())})
+			all = append(all, windowOf(f, node))
 		}
 	}
 	return all
+}
+
+func windowOf(f history.Fault, node string) Window {
+	return Window{node, f.Began, f.Healed, fmt.Sprintf("%s at %.3f s", f.F, f.Began.Seconds())}
 }
 
 // forGood extends windows to the end of the run, and completes their causes.
@@ -186,24 +190,8 @@ func erasedVoters(l *Ledger) []Window {
 	return forGood(l.during(erased), "erased a disk")
 }
 
-// Removed returns the time within a window at which its node was recorded as no member.
-func (l *Ledger) Removed(w Window) (at time.Duration, ok bool) {
-	for _, m := range l.notes.Memberships {
-		if w.overlaps(m.At, m.At) && !slices.Contains(m.What.Nodes, w.Node) {
-			return m.At, true
-		}
-	}
-	return 0, false
-}
-
-// replaced reports whether a fault that erased a disk made its node a new member, whose empty disk is intact.
-func (l *Ledger) replaced(w Window) bool {
-	_, removed := l.Removed(w)
-	return removed
-}
-
 func erasedMembers(l *Ledger) []Window {
-	return forGood(slices.DeleteFunc(l.during(erased), l.replaced), "erased a disk")
+	return forGood(slices.DeleteFunc(l.erasures(), l.replaced), "erased a disk")
 }
 
 // StaysErased decides [ErasedVoter] for a disk that cannot be read at the end.
@@ -219,7 +207,7 @@ func damagedData(l *Ledger) []Window {
 
 	// Damaged bytes may first be read at any later start, unless the member was replaced.
 	var lasting []Window
-	for _, w := range l.during(erased) {
+	for _, w := range l.erasures() {
 		if l.replaced(w) {
 			passing = append(passing, w)
 		} else {

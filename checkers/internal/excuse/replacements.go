@@ -1,0 +1,63 @@
+package excuse
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/sunder-dev/sunder/harness/history"
+)
+
+// RequestedRemoval reports whether a fault has asked the cluster to remove a member, whatever the answer was.
+func RequestedRemoval(f history.Fault) bool {
+	var seen struct {
+		Removal string `json:"removal"`
+	}
+	return json.Unmarshal(f.Evidence, &seen) == nil && seen.Removal != ""
+}
+
+// Erasure returns the window in which a fault erases the disk of a node. If the heal of a replacement gives up before
+// the member is removed, the harness goes on with it later. The window then lasts until the node is a member again.
+func (l *Ledger) Erasure(f history.Fault, node string) Window {
+	w := windowOf(f, node)
+	removed, ok := l.Removed(Window{Node: node, From: f.Began, To: history.Never})
+	if !ok || removed <= f.Healed || !RequestedRemoval(f) {
+		return w
+	}
+
+	w.To = history.Never
+	for _, m := range l.notes.Memberships {
+		if m.At > removed && slices.Contains(m.What.Nodes, node) {
+			w.To = min(w.To, m.At)
+		}
+	}
+	return w
+}
+
+// erasures returns every [Ledger.Erasure] of the faults that may have done something.
+func (l *Ledger) erasures() (all []Window) {
+	for _, f := range l.notes.Faults {
+		for _, node := range f.Took.Erased {
+			if !f.Nothing {
+				all = append(all, l.Erasure(f, node))
+			}
+		}
+	}
+	return all
+}
+
+// Removed returns the time within a window at which its node was recorded as no member.
+func (l *Ledger) Removed(w Window) (at time.Duration, ok bool) {
+	for _, m := range l.notes.Memberships {
+		if w.overlaps(m.At, m.At) && !slices.Contains(m.What.Nodes, w.Node) {
+			return m.At, true
+		}
+	}
+	return 0, false
+}
+
+// replaced reports whether a fault that erased a disk made its node a new member, whose empty disk is intact.
+func (l *Ledger) replaced(w Window) bool {
+	_, removed := l.Removed(w)
+	return removed
+}
