@@ -205,7 +205,8 @@ func (l *Ledger) outstayed(r reign, at time.Duration) bool {
 	toLeader := func(link history.Link) bool { return link.To == r.node }
 	return !slices.ContainsFunc(l.notes.Faults, func(f history.Fault) bool {
 		took := f.Took
-		delaysTimers := slices.Contains(slices.Concat(took.Down, took.Frozen, took.Disk, took.Clock), r.node)
+		// The impact of a stall at a failpoint does not name the node.
+		delaysTimers := took.Held || slices.Contains(slices.Concat(took.Down, took.Frozen, took.Disk, took.Clock), r.node)
 		delaysAnswers := slices.ContainsFunc(slices.Concat(took.Slow, took.Lossy, took.Garbled), toLeader)
 		return f.Began <= at && from <= f.Healed && (delaysTimers || delaysAnswers)
 	})

@@ -84,6 +84,7 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed, isolatedFor(9*s, 13*s)).Explain(renewed), run(deposed, isolatedFor(9*s, 13*s+1)).Explain(renewed)),
 			explains(run(deposed, isolated, busy).Explain(renewed), run(deposed, isolated).Explain(renewed)),
 			explains(run(deposed, isolated, held(9*s, 11*s)).Explain(renewed), run(deposed, isolated, held(9*s, 11*s-1)).Explain(renewed)),
+			explains(run(deposed, isolated, fault(history.Impact{Held: true})).Explain(renewed), run(deposed, isolated).Explain(renewed)),
 			explains(run(deposed, isolated, slowTo("n1")).Explain(renewed), run(deposed, isolated, slowTo("n2")).Explain(renewed)),
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 14*s)), run(deposed).Explain(expiry(60*s, 70*s, 14*s+1))),
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 13*s)), run(deposed).Explain(ofGrant(expiry(60*s, 70*s, 13*s)))),
