@@ -14,7 +14,8 @@ import (
 // A tally counts the runs that had a bug on.
 type tally struct {
 	runs, triggered, found int
-	// ambiguous counts the runs in which it was one of several suspects, and not found.
+	// ambiguous counts the runs in which it was one of several suspects, and not found. They are neither finds nor
+	// misses, so they add nothing to the exposure.
 	ambiguous int
 	exposure  time.Duration
 }
@@ -44,6 +45,7 @@ func talliesOf(runs ...run) tallies {
 				t.found = 1
 			} else if r.suspected(bug) {
 				t.ambiguous = 1
+				t.exposure = 0
 			}
 			all[bug] = all[bug].plus(t)
 		}

@@ -118,6 +118,21 @@ func TestAFindNeedsItsOwnTriggerAndSymptom(t *testing.T) {
 	}
 }
 
+func TestAnAmbiguousRunIsNoMiss(t *testing.T) {
+	const stale, alsoStale = "etcd-read-one-ack", "etcd-compare-local"
+	find := run{
+		Took: 60, Bugs: []string{stale, alsoStale}, Triggered: map[string]float64{stale: 1},
+		Violations: []violation{{Signature: "linear/stale-read", At: 20}},
+	}
+	ambiguous, miss := find, find
+	ambiguous.Triggered = map[string]float64{stale: 1, alsoStale: 1}
+	miss.Violations = nil
+
+	require.InDelta(t, 0.5, talliesOf(find, ambiguous)[stale].chance(30*time.Second), 1e-9)
+	require.InDelta(t, 0.25, talliesOf(find, miss)[stale].chance(30*time.Second), 1e-9)
+	require.Zero(t, talliesOf(ambiguous).expected(time.Hour))
+}
+
 func TestGroups(t *testing.T) {
 	const stale, alsoStale, hangs, alsoHangs = "etcd-compare-local", "etcd-read-one-ack", "etcd-publish-gives-up", "etcd-read-loop-ends"
 	always, seldom := tally{runs: 50, triggered: 50}, tally{runs: 50, triggered: 2}
