@@ -2,7 +2,7 @@
 
 GO ?= go
 # The linters are tools, not dependencies: the installed Go builds them.
-LINT = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+LINT = $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 ACTIONLINT = $(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 TAGS = integration,release,environments
 EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
@@ -30,7 +30,7 @@ test: ## unit, simulation, recorded-history and local-fleet tests
 	$(GO) test $(TESTFLAGS) -p 3 ./...
 
 race: ## the same under the race detector, without the tests that say that they are slow
-	.ci/race '$(shell $(GO) list ./...)' $(TESTFLAGS) -p 3 -short
+	$(GO) test -race $(TESTFLAGS) -p 3 -short ./...
 
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
 	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 4 -timeout 20m
@@ -58,7 +58,7 @@ release-tests: ## real servers under each kind of fault, and the demos
 # cmd/cli runs alone, for the reason in .ci/tier.
 race-all: ## all packages and the integration tier under the race detector, with random seeds for property tests
 	for packages in '$(filter-out %/cmd/cli,$(shell $(GO) list -tags integration ./...))' ./cmd/cli; do \
-		RAPID_SEED=0 .ci/race "$$packages" -count=1 -tags integration -p 2 -parallel 2 -timeout 60m || failed=1; \
+		RAPID_SEED=0 $(GO) test -race -count=1 -tags integration -p 2 -parallel 2 -timeout 60m $$packages || failed=1; \
 	done; exit $${failed:-0}
 
 bugs: ## each planted bug must be found by its reproduction command; SEEDS=5 measures how often

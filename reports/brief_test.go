@@ -59,7 +59,7 @@ func TestAToleratedBugIsListedOnce(t *testing.T) {
 
 func TestCrashesAndPartitionsAreAlwaysNamed(t *testing.T) {
 	var faults []history.Fault
-	for _, family := range strings.Fields("a a b b c c d d e e f") {
+	for family := range strings.FieldsSeq("a a b b c c d d e e f") {
 		faults = append(faults, history.Fault{F: family, Confirmed: true})
 	}
 	faults = append(faults,

@@ -35,7 +35,7 @@ func TestTransfersAreNoFailures(t *testing.T) {
 	require.Equal(t, "1 confirmed: 1 kill", briefFaults(history.Test{}, faults))
 	require.Contains(t, briefFaults(history.Test{}, faults[:2]), "says nothing about failures")
 
-	faults = append(faults, history.Fault{F: "replace", Confirmed: true, FaultEvent: history.FaultEvent{Acknowledged: true}})
+	faults = append(faults, history.Fault{F: "replace", Confirmed: true, Acknowledged: true})
 	require.Equal(t, "1 confirmed: 1 kill; 1 more only acknowledged", briefFaults(history.Test{}, faults))
 }
 

@@ -71,7 +71,7 @@ func TestFaultsAreCountedByTheirImpact(t *testing.T) {
 		{F: "power", Confirmed: true, Took: history.Impact{Killed: n1, Unsynced: n1}},
 		{F: "pause:short", Confirmed: true, Took: history.Impact{Paused: n1}},
 		{F: "move-leader", Confirmed: true},
-		{F: "request", Confirmed: true, FaultEvent: history.FaultEvent{Acknowledged: true}},
+		{F: "request", Confirmed: true, Acknowledged: true},
 	})
 	require.Equal(t, Totals{Partitions: 2, Crashes: 2, PowerFailures: 1, OtherFaults: map[string]int{"pause": 1}}, got)
 }

@@ -56,7 +56,7 @@ func counterEntry() workload.Entry {
 func NewCounter() workload.Workload { return newCounter(nil, 0) }
 
 func newCounter(can []capability.Name, convergence time.Duration) *counter {
-	return &counter{amounts: amounts{prefix: "counter-", can: can, convergence: convergence}}
+	return &counter{prefix: "counter-", can: can, convergence: convergence}
 }
 
 // ForTarget implements [workload.TargetFitter].

@@ -248,7 +248,7 @@ func (*storeMix) CanaryRead(*rand.Rand, workload.Turn) workload.Call { return re
 // fail. The answer has a revision, which may be stale.
 func (w *storeMix) NoOpWrite(r *rand.Rand, t workload.Turn) workload.Call {
 	d := w.newGenerator(r, t)
-	op := mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: d.Key() + "-missing"}}}
+	op := mvcc.Op{Delete: &mvcc.Delete{Key: d.Key() + "-missing"}}
 	if r.IntN(2) == 0 {
 		op = d.update()
 		op.Txn.If[0].Number = math.MaxInt64 // no key gets this revision

@@ -53,7 +53,7 @@ func (d kvGenerator) write() mvcc.Op {
 
 // remove deletes a key, or sometimes several.
 func (d kvGenerator) remove() mvcc.Op {
-	del := &mvcc.Delete{Span: mvcc.Span{Key: d.Key()}, Prev: d.IntN(3) == 0}
+	del := &mvcc.Delete{Key: d.Key(), Prev: d.IntN(3) == 0}
 	if d.IntN(8) == 0 {
 		del.Span = d.span()
 	}

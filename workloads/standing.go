@@ -31,7 +31,7 @@ const (
 // StandingCall returns a watch that ends at its first event. It starts after all that any client has seen, so that it
 // receives the next write even if its member creates it late.
 func (w *storeMix) StandingCall(_ target.Client, _ *rand.Rand, t workload.Turn) (workload.Call, bool) {
-	watch := mvcc.Watch{Span: mvcc.Span{Key: standingKVPrefix + strconv.Itoa(t.Worker)}, NoDelete: true, CancelAfter: 1}
+	watch := mvcc.Watch{Key: standingKVPrefix + strconv.Itoa(t.Worker), NoDelete: true, CancelAfter: 1}
 	if newest := w.newest.Load(); newest > 0 {
 		watch.From = newest + 1
 	}

@@ -39,7 +39,7 @@ func TestAStandingWatchAndItsWaker(t *testing.T) {
 	require.True(t, standing.Lasting)
 	var op mvcc.Op
 	require.NoError(t, json.Unmarshal(standing.Value, &op))
-	require.Equal(t, mvcc.Watch{Span: mvcc.Span{Key: "~kw12"}, From: 8, NoDelete: true, CancelAfter: 1}, *op.Watch)
+	require.Equal(t, mvcc.Watch{Key: "~kw12", From: 8, NoDelete: true, CancelAfter: 1}, *op.Watch)
 
 	for name, tt := range map[string]struct {
 		turn workload.Turn

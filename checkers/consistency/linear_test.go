@@ -103,11 +103,11 @@ func TestLinearKeepsItsBudget(t *testing.T) {
 		calls = append(calls, checktest.Read("k", fmt.Sprint(i%3), 2000+i*10, 2000+i*10+5))
 	}
 	h := checktest.HistoryOf(t, calls...)
-	r := linear{Options: checking.Options{Memory: 1 << 40, Engine: register.Auto}}.Check(t.Context(), h)
+	r := linear{Memory: 1 << 40, Engine: register.Auto}.Check(t.Context(), h)
 	require.Equal(t, checking.Unknown, r.Verdict)
 	require.Contains(t, r.Why, "1 of 1 key are undecided: key k (78 operations, engine auto: out of its time budget)")
 
-	r = linear{Options: checking.Options{Time: time.Hour, Memory: 1, Engine: register.Auto}}.Check(t.Context(), h)
+	r = linear{Time: time.Hour, Memory: 1, Engine: register.Auto}.Check(t.Context(), h)
 	require.Equal(t, checking.Unknown, r.Verdict)
 	require.Contains(t, r.Why, "out of its memory budget")
 

@@ -45,7 +45,7 @@ func registers(h *history.History, initial json.RawMessage, model string) ([]*ke
 		k := byID[c.KeyID()]
 		if k == nil {
 			calls := h.CallsOf(c.KeyID())
-			k = &keyHistory{name: c.Key(), values: values{initial: start, calls: calls}, ops: make([]register.Op, 0, calls)}
+			k = &keyHistory{name: c.Key(), initial: start, calls: calls, ops: make([]register.Op, 0, calls)}
 			byID[c.KeyID()] = k
 			keys = append(keys, k)
 		}

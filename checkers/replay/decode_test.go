@@ -24,9 +24,9 @@ func TestEqualRequestsKeepTheirOwnLeases(t *testing.T) {
 
 func TestOnlyEqualEventsAreShared(t *testing.T) {
 	watch := func(created int64, prev *mvcc.KV) Call {
-		events := mvcc.Events{{KV: mvcc.KV{Key: "a", Value: "y", Create: 2, Mod: 3, Version: 2}, Prev: prev}}
+		events := mvcc.Events{{Key: "a", Value: "y", Create: 2, Mod: 3, Version: 2, Prev: prev}}
 		return Call{
-			Node: "n1", End: 1, Kind: history.OK, Op: mvcc.Op{Watch: &mvcc.Watch{Span: mvcc.Span{Key: "a"}}},
+			Node: "n1", End: 1, Kind: history.OK, Op: mvcc.Op{Watch: &mvcc.Watch{Key: "a"}},
 			Result: mvcc.Result{Watched: &mvcc.Watched{Created: created, Batches: []mvcc.Batch{{Revision: 3, Events: events}}}},
 		}
 	}

@@ -40,7 +40,7 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 	attach := mvcc.Op{Put: &mvcc.Put{Key: "a", Value: "1", Lease: 1}}
 	keep := mvcc.Op{Put: &mvcc.Put{Key: "a", KeepValue: true}}
 	readAt := func(revision int64) mvcc.Op {
-		return mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "b"}, Revision: revision}}
+		return mvcc.Op{Range: &mvcc.Range{Key: "b", Revision: revision}}
 	}
 	serializable := readAt(2)
 	serializable.Range.Serializable = true

@@ -34,15 +34,15 @@ func TestVariants(t *testing.T) {
 		return mvcc.Op{Put: &mvcc.Put{Key: key, Value: value, Lease: lease}}
 	}
 	del := func(key, end string) mvcc.Op {
-		return mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: key, End: end}}}
+		return mvcc.Op{Delete: &mvcc.Delete{Key: key, End: end}}
 	}
 	readAt := func(revision int64) mvcc.Op {
-		return mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "a"}, Revision: revision}}
+		return mvcc.Op{Range: &mvcc.Range{Key: "a", Revision: revision}}
 	}
 	a, b, c := mvcc.KV{Key: "a", Value: "3", Create: 2, Mod: 2, Version: 1, Lease: 2},
 		mvcc.KV{Key: "b", Value: "2", Create: 3, Mod: 3, Version: 1}, mvcc.KV{Key: "c", Value: "1", Create: 4, Mod: 4, Version: 1}
 	sorted := func(defaultOrder bool, first mvcc.KV, at time.Duration) Call {
-		q := &mvcc.Range{Span: mvcc.Span{Key: "a", End: "d"}, Sort: mvcc.ByValue, DefaultOrder: defaultOrder, Limit: 1}
+		q := &mvcc.Range{Key: "a", End: "d", Sort: mvcc.ByValue, DefaultOrder: defaultOrder, Limit: 1}
 		return answering(accepted(mvcc.Op{Range: q}, 4, at), mvcc.Result{KVs: mvcc.KVs{first}, Count: 3, More: true})
 	}
 	held := mvcc.Result{Succeeded: true}
@@ -68,7 +68,7 @@ func TestVariants(t *testing.T) {
 		negativeRevisionRefused: refusal(then(readAt(-1)), history.Compacted, s),
 		putInOpenEndedDelete:    answering(accepted(untaken(del("a", "\x00"), set("b", "", 0)), 4, s), held),
 		putBeforeNestedDelete:   answering(accepted(untaken(then(set("b", "", 0)), then(del("b", ""))), 4, s), held),
-		keysOnlyWithoutLease: answering(accepted(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "a"}, KeysOnly: true}}, 4, s),
+		keysOnlyWithoutLease: answering(accepted(mvcc.Op{Range: &mvcc.Range{Key: "a", KeysOnly: true}}, 4, s),
 			one(mvcc.KV{Key: "a", Create: 2, Mod: 2, Version: 1})),
 	}
 	var known []Call
@@ -93,7 +93,7 @@ func TestVariants(t *testing.T) {
 		negativeRevisionRefused: answering(accepted(then(readAt(-1)), 4, 2*s), mvcc.Result{Succeeded: true, All: []mvcc.Result{one(a)}}),
 		putInOpenEndedDelete:    refusal(untaken(del("a", "\x00"), set("b", "", 0)), mvcc.DuplicateKey, s),
 		putBeforeNestedDelete:   refusal(untaken(then(set("b", "", 0)), then(del("b", ""))), mvcc.DuplicateKey, s),
-		keysOnlyWithoutLease: answering(accepted(mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "a"}, KeysOnly: true}}, 4, s),
+		keysOnlyWithoutLease: answering(accepted(mvcc.Op{Range: &mvcc.Range{Key: "a", KeysOnly: true}}, 4, s),
 			one(mvcc.KV{Key: "a", Create: 2, Mod: 2, Version: 1, Lease: 2})),
 	} {
 		r := replay(t.Context(), append(slices.Clone(legal), compacted, call), run)
@@ -170,7 +170,7 @@ func TestWatchVariants(t *testing.T) {
 	const s = time.Second
 	calls := []Call{
 		put("a", "1", 2, 0), put("b", "1", 3, s),
-		answering(accepted(mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "a"}}}, 4, 2*s), mvcc.Result{Count: 1}),
+		answering(accepted(mvcc.Op{Delete: &mvcc.Delete{Key: "a"}}, 4, 2*s), mvcc.Result{Count: 1}),
 		put("c", "1", 5, 3*s), put("d", "1", 6, 4*s),
 	}
 	changes := replayOf(t, calls).Changes
@@ -207,7 +207,7 @@ func TestWatchVariants(t *testing.T) {
 				}
 				sent.Batches = append(sent.Batches, b)
 			}
-			watch := mvcc.Op{Watch: &mvcc.Watch{Span: mvcc.Span{Key: "a", End: "z"}, From: tt.from, Prev: true}}
+			watch := mvcc.Op{Watch: &mvcc.Watch{Key: "a", End: "z", From: tt.from, Prev: true}}
 			all := append(slices.Clone(calls), answering(accepted(watch, 0, 6*s), mvcc.Result{Watched: sent}))
 			if tt.compact > 0 {
 				all = append(all, accepted(mvcc.Op{Compact: tt.compact}, 6, 5*s))

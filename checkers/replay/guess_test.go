@@ -21,12 +21,12 @@ func indeterminateAt(at time.Duration, op mvcc.Op) Call {
 func readUntil(end time.Duration, key string, revision int64, found ...mvcc.KV) Call {
 	return Call{
 		Node: "n1", Begin: end - 5, End: end, Kind: history.OK, Revision: revision,
-		Op: mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}}, Result: mvcc.Result{KVs: found, Count: int64(len(found))},
+		Op: mvcc.Op{Range: &mvcc.Range{Key: key}}, Result: mvcc.Result{KVs: found, Count: int64(len(found))},
 	}
 }
 
 func ifValue(value string, then, otherwise []mvcc.Op) mvcc.Op {
-	compare := mvcc.Compare{Span: mvcc.Span{Key: "a"}, Field: mvcc.ByValue, Is: "=", Value: value}
+	compare := mvcc.Compare{Key: "a", Field: mvcc.ByValue, Is: "=", Value: value}
 	return mvcc.Op{Txn: &mvcc.Txn{If: []mvcc.Compare{compare}, Then: then, Else: otherwise}}
 }
 

@@ -95,7 +95,7 @@ func (m reference) end(id int64) reference {
 
 func (m reference) remove(keys map[string]mvcc.KV, kv mvcc.KV, position int) referenceEvent {
 	delete(keys, kv.Key)
-	return referenceEvent{mvcc.Event{KV: mvcc.KV{Key: kv.Key, Mod: m.revision() + 1}, Deleted: true, Prev: &kv}, position}
+	return referenceEvent{mvcc.Event{Key: kv.Key, Mod: m.revision() + 1, Deleted: true, Prev: &kv}, position}
 }
 
 func (m reference) commit(keys map[string]mvcc.KV, events []referenceEvent) reference {
@@ -198,7 +198,7 @@ func linearizable(calls []Call) bool {
 				fits = refusal == ""
 			case c.Op.Compact > 0: // etcd reads the revision of its answer afterwards
 				fits = refusal == ""
-				c.Op, c.Result = mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: "none"}}}, mvcc.Result{}
+				c.Op, c.Result = mvcc.Op{Range: &mvcc.Range{Key: "none"}}, mvcc.Result{}
 				rest = append(rest, c)
 			default:
 				fits = refusal == "" && next.revision() == c.Revision && sameResult(r, c.Result)

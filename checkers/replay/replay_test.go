@@ -441,7 +441,7 @@ func put(key, value string, revision int64, at time.Duration) Call {
 func read(key, value string, mod, revision int64, at time.Duration) Call {
 	c := Call{
 		Node: "n2", Begin: at, End: at + time.Millisecond, Kind: history.OK, Revision: revision,
-		Op: mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}},
+		Op: mvcc.Op{Range: &mvcc.Range{Key: key}},
 	}
 	if mod > 0 {
 		c.Result = mvcc.Result{KVs: mvcc.KVs{{Key: key, Value: value, Create: mod, Mod: mod, Version: 1}}, Count: 1}
@@ -460,7 +460,7 @@ func TestSmallHistories(t *testing.T) {
 			calls = append(calls, inDoubt(time.Duration(i), mvcc.Op{Put: &mvcc.Put{Key: "a", Value: fmt.Sprint(i)}}))
 		}
 		calls = append(calls, inDoubt(s, mvcc.Op{Txn: &mvcc.Txn{
-			If:   []mvcc.Compare{{Span: mvcc.Span{Key: "a"}, Field: mvcc.ByValue, Is: "!", Value: "x"}},
+			If:   []mvcc.Compare{{Key: "a", Field: mvcc.ByValue, Is: "!", Value: "x"}},
 			Then: []mvcc.Op{{Put: &mvcc.Put{Key: "b", Value: "t"}}},
 		}}))
 		return append(calls, read("b", "t", 3, 3, 2*s))
@@ -472,7 +472,7 @@ func TestSmallHistories(t *testing.T) {
 	}
 	asked := func(then ...mvcc.Op) Call {
 		c := read("a", "", 0, 2, 2*s)
-		c.Op = mvcc.Op{Txn: &mvcc.Txn{Then: then, If: []mvcc.Compare{{Span: mvcc.Span{Key: "a"}, Field: mvcc.ByMod, Is: "="}}}}
+		c.Op = mvcc.Op{Txn: &mvcc.Txn{Then: then, If: []mvcc.Compare{{Key: "a", Field: mvcc.ByMod, Is: "="}}}}
 		return c
 	}
 	grant := func(revision int64, at time.Duration) Call {

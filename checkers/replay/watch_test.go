@@ -71,7 +71,7 @@ func TestGuarantees(t *testing.T) {
 		want  Guarantee
 	}{
 		{"all that happened", all, func(*mvcc.Watched) {}, ""},
-		{"one key", mvcc.Watch{Span: mvcc.Span{Key: "k1"}, From: 9}, func(*mvcc.Watched) {}, ""},
+		{"one key", mvcc.Watch{Key: "k1", From: 9}, func(*mvcc.Watched) {}, ""},
 		{"no deletions", mvcc.Watch{Span: mvcc.Prefix("k"), NoDelete: true}, func(*mvcc.Watched) {}, ""},
 		{"from now on, answered a little later", mvcc.Watch{Span: mvcc.Prefix("k")}, func(s *mvcc.Watched) {
 			s.Created = s.Batches[3].Revision
@@ -234,9 +234,9 @@ func TestSilentWatch(t *testing.T) {
 	const s = time.Second
 	calls := []Call{put("a", "1", 2, s), put("a", "2", 3, 2*s)}
 	watch := Call{
-		Node: "n1", Begin: 0, End: 20 * s, Kind: history.OK, Op: mvcc.Op{Watch: &mvcc.Watch{Span: mvcc.Span{Key: "a"}, From: 1}},
+		Node: "n1", Begin: 0, End: 20 * s, Kind: history.OK, Op: mvcc.Op{Watch: &mvcc.Watch{Key: "a", From: 1}},
 		Result: mvcc.Result{Watched: &mvcc.Watched{Created: 1, Batches: []mvcc.Batch{{Revision: 2, Events: mvcc.Events{
-			{KV: mvcc.KV{Key: "a", Value: "1", Create: 2, Mod: 2, Version: 1}},
+			{Key: "a", Value: "1", Create: 2, Mod: 2, Version: 1},
 		}}}}},
 	}
 	at := func(from, to time.Duration, node string) history.Fault {
@@ -292,7 +292,7 @@ func TestLateAndStandingWatches(t *testing.T) {
 	const s, shown = time.Second, 2001 * time.Millisecond
 	n1 := []string{"n1"}
 	arrives := func(at time.Duration) mvcc.Watched {
-		event := mvcc.Event{KV: mvcc.KV{Key: "a", Value: "1", Create: 2, Mod: 2, Version: 1}}
+		event := mvcc.Event{Key: "a", Value: "1", Create: 2, Mod: 2, Version: 1}
 		return mvcc.Watched{Batches: []mvcc.Batch{{Revision: 2, Events: mvcc.Events{event}, After: at}}, End: "canceled"}
 	}
 	fault := func(from, to time.Duration, impact history.Impact) []history.Fault {
@@ -327,7 +327,7 @@ func TestLateAndStandingWatches(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tt.sent.Created = 1
-			asked := mvcc.Watch{Span: mvcc.Span{Key: "a"}, From: 2, NoDelete: true, CancelAfter: 1}
+			asked := mvcc.Watch{Key: "a", From: 2, NoDelete: true, CancelAfter: 1}
 			watch := Call{
 				Node: "n1", End: 20 * s, Kind: history.OK, Op: mvcc.Op{Watch: &asked}, Result: mvcc.Result{Watched: &tt.sent},
 			}
@@ -398,7 +398,7 @@ func TestCorrectWatchesWithIndeterminateWrites(t *testing.T) {
 		}
 		calls := slices.Clone(s.calls)
 		for _, w := range []mvcc.Watch{
-			{Span: mvcc.Span{Key: "k1"}, From: 2, Prev: true}, {Span: mvcc.Prefix("k"), From: 2, NoDelete: true},
+			{Key: "k1", From: 2, Prev: true}, {Span: mvcc.Prefix("k"), From: 2, NoDelete: true},
 		} {
 			calls = append(calls, Call{
 				Node: "n1", Begin: s.now, End: s.now + 1, Kind: history.OK, Op: mvcc.Op{Watch: &w},
@@ -423,7 +423,7 @@ func TestEventAfterAnAmbiguousChange(t *testing.T) {
 		calls = append(calls, c)
 	}
 	calls = append(calls, put("k", "c", 3, 10*time.Second), put("k", "d", 4, 20*time.Second))
-	before, asked := replayOf(t, calls), &mvcc.Watch{Span: mvcc.Span{Key: "k"}, From: 3}
+	before, asked := replayOf(t, calls), &mvcc.Watch{Key: "k", From: 3}
 	require.True(t, before.Changes[1].Unsure)
 	for want, change := range map[Guarantee]func(*mvcc.Watched){
 		"":        func(*mvcc.Watched) {},

@@ -62,7 +62,7 @@ func eventsOf(before, after []mvcc.KV, at int64) (events mvcc.Events) {
 		switch {
 		case len(after) == 0 || len(before) > 0 && before[0].Key < after[0].Key:
 			old := before[0]
-			events = append(events, mvcc.Event{KV: mvcc.KV{Key: old.Key, Mod: at}, Deleted: true, Prev: &old})
+			events = append(events, mvcc.Event{Key: old.Key, Mod: at, Deleted: true, Prev: &old})
 			before = before[1:]
 		case len(before) == 0 || after[0].Key < before[0].Key:
 			events = append(events, mvcc.Event{KV: after[0]})

@@ -211,7 +211,7 @@ func (d deployment) test(t *testing.T, targetName string) {
 	})
 	t.Run("conformance", func(t *testing.T) {
 		fleettest.Test(t, fleettest.Config{New: func() (node.Fleet, target.Target, error) {
-			run := &runFlags{app: app{Catalogue: Default()}}
+			run := &runFlags{Catalogue: Default()}
 			require.NoError(t, run.newRun(run).ParseFlags(strings.Fields(flags)))
 			p, err := run.plan()
 			require.NoError(t, err)

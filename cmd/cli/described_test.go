@@ -61,7 +61,7 @@ func TestAFileStatesItsNodesAndTimeouts(t *testing.T) {
 	for flags, want := range map[string]string{
 		"": "6 2m0s 30s", "--nodes 2 --launch-timeout 1s": "2 1s 30s", "--sites 2,1": "3 2m0s 30s",
 	} {
-		f := &runFlags{app: app{Catalogue: Default()}}
+		f := &runFlags{Catalogue: Default()}
 		require.NoError(t, f.newRun(f).ParseFlags(append(strings.Fields(flags), "--target", file)))
 		p, err := f.plan()
 		require.NoError(t, err)

@@ -112,7 +112,7 @@ func TestAFleetWhoseCheckTimesOutIsNotRuledOut(t *testing.T) {
 		"docker":  docker.Entry().New(flag.NewFlagSet("", flag.ContinueOnError)),
 		"other":   availability{},
 	}
-	p := &spec.Plan{Test: &harness.Test{}, Placement: spec.Placement{Fleets: []string{"missing", "docker", "other"}}}
+	p := &spec.Plan{Test: &harness.Test{}, Fleets: []string{"missing", "docker", "other"}}
 	require.NoError(t, p.Settle(t.Context(), options, 50*time.Millisecond))
 	require.Equal(t, "docker", p.Test.About.Fleet)
 	require.Equal(t, "missing is not available: not allowed; the check of docker timed out, so it is tried anyway", p.Why)

@@ -102,7 +102,7 @@ func TestDefaultWorkloads(t *testing.T) {
 		"--keys 3":                `^register$`,
 		"--workload set,register": `^set,register$`,
 	} {
-		f := runFlags{app: app{Catalogue: Default()}}
+		f := runFlags{Catalogue: Default()}
 		cmd := f.newRun(&f)
 		require.NoError(t, cmd.ParseFlags(strings.Fields("--target etcd --speed 1 --seed 1 "+flags)))
 		p, err := f.plan()

@@ -92,7 +92,7 @@ schedule: {every: 2s, faults: [at 1s kill leader for 500ms]}
 }
 
 func TestAFindingIsRepeatedByTheMostSimilarTestCase(t *testing.T) {
-	f := suiteFlags{app: app{Catalogue: Default()}}
+	f := suiteFlags{Catalogue: Default()}
 	s, err := f.readSuite(writeFile(t, "s.yaml", "runs: [{target: [raft, etcd@v3.5.35, etcd@v3.6.16], nemesis: [pause, kill]}]"))
 	require.NoError(t, err)
 	class, err := f.classFor("etcd", tracking.Source{Class: "etcd@v3.6.15/auto/register/kill"}, s.Cells)
@@ -111,7 +111,7 @@ func TestAFindingIsRepeatedOnItsOwnServer(t *testing.T) {
 		"target files": {v2, v1, "store", "store " + v1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := suiteFlags{app: app{Catalogue: Default()}}
+			f := suiteFlags{Catalogue: Default()}
 			text := fmt.Sprintf("runs: [{name: a, nemesis: none, target: [%q, %q]}]", tt.added, tt.own)
 			s, err := f.readSuite(writeFile(t, "s.yaml", text))
 			require.NoError(t, err)
@@ -181,7 +181,7 @@ func TestOnlyAServerThatSunderBuildsHasAFingerprint(t *testing.T) {
 }
 
 func TestASuiteRecordsTheBuildOfEachTestCase(t *testing.T) {
-	f := suiteFlags{app: app{Catalogue: Default()}}
+	f := suiteFlags{Catalogue: Default()}
 	s, err := f.readSuite(writeFile(t, "s.yaml", `runs:
   - {name: a, target: etcd}
   - {name: b, target: raft}

@@ -50,7 +50,7 @@ runs: [{name: quiet, fleet: local, nemesis: none, workload: `+workload+"}]")
 	require.Equal(t, runs.List[0].Cell(), runs.List[1].Cell())
 
 	unnamed := func(workload string, random bool) string {
-		return reports.Found{Summary: reports.Summary{Workload: workload, AnyWorkload: random}}.Cell()
+		return reports.Found{Workload: workload, AnyWorkload: random}.Cell()
 	}
 	require.Equal(t, unnamed("kv", true), unnamed("lease", true))
 	require.NotEqual(t, unnamed("kv", false), unnamed("lease", false))

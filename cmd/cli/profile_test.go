@@ -17,7 +17,7 @@ import (
 
 // planned returns the plan of a run, and its flags as they are recorded.
 func planned(t *testing.T, args ...string) (*spec.Plan, map[string]string) {
-	f := runFlags{app: app{Catalogue: Default()}}
+	f := runFlags{Catalogue: Default()}
 	cmd := f.newRun(&f)
 	require.NoError(t, cmd.ParseFlags(args))
 	p, err := f.plan()
@@ -123,8 +123,8 @@ func TestRandomizedSpeed(t *testing.T) {
 	require.Equal(t, []string{"netns", "docker"}, p.Fleets)
 	require.Contains(t, p.Config.Faults, capability.NodeClock)
 	for args, want := range map[string]string{
-		"--speed 2":                               "runs only at speed 1",
-		"--target etcd --speed 0":                 "from 1 to 10, got 0",
+		"--speed 2":               "runs only at speed 1",
+		"--target etcd --speed 0": "from 1 to 10, got 0",
 		"--target etcd --speed 2 --workload lock": "need speed 1",
 		"--target etcd --speed 2 --image other":   "rules out clock faults and --speed",
 	} {

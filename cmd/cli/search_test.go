@@ -146,7 +146,7 @@ func TestASearchPrintsTheStoryOfANewFinding(t *testing.T) {
 		"no story":   {&reports.Summary{}, found, false},
 		"no results": {nil, found, false},
 	} {
-		run := search.Run{Ended: child.Ended{Summary: c.summary}, New: c.new}
+		run := search.Run{Summary: c.summary, New: c.new}
 		run.End.Status = reports.Failed
 		var said strings.Builder
 		printSearchRun(func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }, run)

@@ -27,7 +27,7 @@ func TestCheckJobs(t *testing.T) {
 		"two on hosts":     {args: ssh, jobs: 2, cores: 16, given: true, err: "the fleet ssh hold only one"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := searchFlags{app: app{Catalogue: Default()}, jobs: c.jobs}
+			f := searchFlags{Catalogue: Default(), jobs: c.jobs}
 			hint, err := f.checkJobs(c.args, c.given, c.cores)
 			if c.err != "" {
 				require.ErrorContains(t, err, c.err)

@@ -11,7 +11,7 @@ import (
 
 func TestShrinkNamesAServerThatCanHaveTheFix(t *testing.T) {
 	clitest.Parallel(t)
-	f := shrinkFlags{app: app{Catalogue: Default()}}
+	f := shrinkFlags{Catalogue: Default()}
 	for name, test := range map[string]struct {
 		flags reproducer.Flags
 		want  string

@@ -474,7 +474,7 @@ func TestStoredHistories(t *testing.T) {
 // planRun returns the flags and the test of a run, without starting it.
 func planRun(t *testing.T, args ...string) (*runFlags, *harness.Test) {
 	t.Helper()
-	f := &runFlags{app: app{Catalogue: Default()}}
+	f := &runFlags{Catalogue: Default()}
 	cmd := f.newRun(f)
 	require.NoError(t, cmd.ParseFlags(args))
 	p, err := f.plan()

@@ -68,7 +68,7 @@ func TestAnExpectationIsValidatedWithTheSeedOfItsRun(t *testing.T) {
 	file := writeFile(t, "s.yaml", "defaults: run\nruns: [{target: etcd, expect: 'lacks:fencing/stale-token'}]")
 	seen := make(map[bool]bool)
 	for seed := range uint64(20) {
-		f := suiteFlags{app: app{Catalogue: Default()}, seed: seed}
+		f := suiteFlags{Catalogue: Default(), seed: seed}
 		p, err := f.planOf([]string{"--target", "etcd", "--seed", fmt.Sprint(1 + seed)})
 		require.NoError(t, err)
 		names, err := sunder.Runner{}.CheckersFor(*p.Test)

@@ -92,7 +92,7 @@ func (a app) applies() func(flag, workloads string) bool {
 // shrinker returns a shrinker with the default settings, which lacks a runner.
 func (a app) shrinker() reproducer.Shrinker {
 	return reproducer.Shrinker{
-		Tester: reproducer.Tester{Check: a.checkTry}, Applies: a.applies(),
+		Check: a.checkTry, Applies: a.applies(),
 		Budget: reproducer.DefaultBudget, Tries: reproducer.DefaultTries, Need: reproducer.DefaultNeed,
 	}
 }

@@ -16,7 +16,8 @@ var runtimeSource string
 //go:embed time.go.txt
 var timeSource string
 
-// KnownGo is a version of Go that [Overlay] works with.
+// KnownGo is a version of Go that [Overlay] works with. It is older than sunder's own, because it builds the server
+// releases that the installed Go cannot.
 const KnownGo = "go1.26.8"
 
 // ErrOtherGo says that the standard library differs from the one that [Overlay] was written for.

@@ -44,7 +44,7 @@ func TestOmittedFailovers(t *testing.T) {
 		"unconfirmed":            {func(n *Notes) { n.Faults[0].Confirmed = false }, "time ran out"},
 		"graceful":               {func(n *Notes) { n.Faults[0].Orderly = new(true) }, "time ran out"},
 		"beside another fault": {func(n *Notes) {
-			n.Faults = append(n.Faults, Fault{FaultEvent: FaultEvent{ID: 1}, Began: 9, Healed: 12})
+			n.Faults = append(n.Faults, Fault{ID: 1, Began: 9, Healed: 12})
 		}, "time ran out"},
 		"interrupted": {func(n *Notes) { *n = Notes{Test: n.Test} }, "ended early"},
 		"ruled out": {func(n *Notes) {
@@ -85,8 +85,8 @@ func TestAnOmittedFollowerPartitionIsNamed(t *testing.T) {
 func TestMaintenance(t *testing.T) {
 	require.True(t, Fault{F: "move-leader"}.Maintenance())
 	require.False(t, Fault{F: "partition:halves"}.Maintenance())
-	require.True(t, Fault{F: "vacuum", FaultEvent: FaultEvent{Orderly: new(true)}}.Maintenance())
-	require.False(t, Fault{F: "restart", FaultEvent: FaultEvent{Orderly: new(false)}}.Maintenance())
+	require.True(t, Fault{F: "vacuum", Orderly: new(true)}.Maintenance())
+	require.False(t, Fault{F: "restart", Orderly: new(false)}.Maintenance())
 }
 
 func TestATransferIsObservedIfAnotherMemberLeads(t *testing.T) {
@@ -102,7 +102,7 @@ func TestATransferIsObservedIfAnotherMemberLeads(t *testing.T) {
 		n := Notes{
 			Claims: []Said[Claim]{{1, time.Second, "n1", Claim{Term: 1}}, {9, c.at, c.next, Claim{Term: 2}}},
 			Faults: []Fault{{
-				FaultEvent: FaultEvent{Acknowledged: true}, Index: 5, InForce: 3 * time.Second, Took: Impact{Transfer: true},
+				Acknowledged: true, Index: 5, InForce: 3 * time.Second, Took: Impact{Transfer: true},
 			}},
 		}
 		n.observeTransfers()

@@ -85,8 +85,8 @@ func Strictly[T any](text json.RawMessage, required ...string) (v T, err error) 
 // ones.
 func fieldsOnce(text json.RawMessage, t reflect.Type, required []string) error {
 	known := make(map[string]bool)
-	for i := range t.NumField() {
-		name, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ",")
+	for field := range t.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		known[name] = true
 	}
 	d := json.NewDecoder(bytes.NewReader(text))

@@ -191,6 +191,11 @@ func (b *build) toolchain(ctx context.Context) (toolchain, error) {
 // compile runs "go build".
 func (b *build) compile(ctx context.Context, t toolchain) (err error) {
 	args := []string{"-mod=mod", b.Package}
+	if b.tree == nil && version.Compare(b.goChoice.needed, "go1.27") < 0 {
+		// From Go 1.27 on, x/net/http2 calls the standard library's HTTP/2, and some of its versions do not compile. This
+		// tag keeps the implementation that the server was released with.
+		t.tags = append(slices.Clip(t.tags), "http2legacy")
+	}
 	if b.Clock {
 		if t, err = t.allowingOverlays(); err != nil {
 			return fmt.Errorf("link the downloaded toolchain: %w", err)

@@ -20,11 +20,11 @@ func TestInstrumentedLibrariesPassTheirTests(t *testing.T) {
 	for _, c := range []struct{ module, version, pkg, skipped string }{
 		// The skipped tests repeat others millions of times.
 		{"go.etcd.io/bbolt", "v1.5.1", "bbolt", "TestSimulate.*_(1000|10000)op|TestConcurrent|_Large|VeryLarge|Quick"},
-		{"go.etcd.io/raft/v3", "v3.6.0", "raft", "^$"},
+		{"go.etcd.io/raft/v3", "v3.7.0", "raft", "^$"},
 	} {
 		t.Run(c.pkg, func(t *testing.T) {
 			tree := treeOf(t, map[string]string{
-				"go.mod":  fmt.Sprintf("module example.test/kv\ngo 1.26\nrequire %s %s\n", c.module, c.version),
+				"go.mod":  fmt.Sprintf("module example.test/kv\ngo 1.27\nrequire %s %s\n", c.module, c.version),
 				"main.go": fmt.Sprintf("package main\nimport _ %q\nfunc main() {}", c.module),
 			})
 			tidy := exec.CommandContext(t.Context(), "go", "get", ".")

@@ -4,7 +4,6 @@ package programs
 
 import (
 	"debug/buildinfo"
-	"go/version"
 	"io"
 	"os"
 	"runtime"
@@ -16,23 +15,16 @@ import (
 	"github.com/sunder-dev/sunder/harness/clock"
 )
 
-// A server needs a newer Go than the installed one. The go command really downloads it, into the test's module cache.
+// A server needs a newer Go than the user's. The go command really downloads it, into the test's module cache.
 func TestBuildWithADownloadedToolchain(t *testing.T) {
 	const needed = "go1.27.3"
-	if version.Compare(runtime.Version(), needed) >= 0 {
-		t.Skipf("%s is installed, so %s would not be downloaded", runtime.Version(), needed)
-	}
 	installed, err := findToolchain(t.Context(), ".", "")
 	require.NoError(t, err)
 	usual, err := installed.run(t.Context(), io.Discard, "env", "GOPROXY")
 	require.NoError(t, err)
 	aProxyFor(t, needed[len("go"):])
 	t.Setenv("GOPROXY", os.Getenv("GOPROXY")+","+strings.TrimSpace(string(usual)))
-	t.Setenv("GOTOOLCHAIN", "local")
-	_, err = Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
-	require.ErrorContains(t, err, "it needs "+needed+" or later, but")
-
-	t.Setenv("GOTOOLCHAIN", "auto")
+	t.Setenv("GOTOOLCHAIN", clock.KnownGo+"+auto")
 	program, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	requireContains(t, program, clock.Env)

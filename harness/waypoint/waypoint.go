@@ -8,6 +8,7 @@ package waypoint
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -279,9 +280,7 @@ func (s *state) fault(e history.Event, m moment) (moment, bool) {
 		for _, d := range what.Deeds {
 			f.actions = append(f.actions, d.Kind)
 		}
-		for n, term := range s.leads {
-			f.led[n] = term
-		}
+		maps.Copy(f.led, s.leads)
 		s.faults[v.ID] = f
 		m.kind = injecting
 	case f == nil:

@@ -28,9 +28,6 @@ import (
 var nodes = node.Names(5)
 
 // Test calls [Check] for each of the actions, which are all of the given kind, and fails t on an error.
-//
-// It uses testing/synctest, whose timers can crash the race detector of Go 1.26 on several threads. With "go test
-// -race", add "-cpu 1".
 func Test(t *testing.T, kind fault.ActionKind, actions ...fault.Action) {
 	t.Helper()
 	require.NotEmpty(t, actions)

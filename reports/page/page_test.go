@@ -243,7 +243,7 @@ func BenchmarkWrite(b *testing.B) {
 func TestFaultsInWords(t *testing.T) {
 	links := []history.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
 	of := func(fault string, takes *history.Impact) string {
-		f := history.Fault{FaultEvent: history.FaultEvent{Fault: json.RawMessage(fault), Takes: takes}}
+		f := history.Fault{Fault: json.RawMessage(fault), Takes: takes}
 		if takes != nil {
 			f.Took = *takes
 		}

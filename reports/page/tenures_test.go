@@ -31,8 +31,8 @@ func TestTenuresAreDrawn(t *testing.T) {
 			held(3, "b", 1, 5000, 9000, coordination.Refused), held(4, "b", 2, 7000, 7100, coordination.Unobserved),
 		},
 		Writes: []coordination.GuardedWrite{
-			{Guarded: history.Guarded{Lock: "a", Token: 7}, At: at(3900), Tenure: 0},
-			{Guarded: history.Guarded{Lock: "b", Token: 1, Accepted: true}, At: at(8900), Tenure: 2},
+			{Lock: "a", Token: 7, At: at(3900), Tenure: 0},
+			{Lock: "b", Token: 1, Accepted: true, At: at(8900), Tenure: 2},
 		},
 		Overlaps: []coordination.Overlap{{Holder: 0, Next: 1}, {Holder: 2, Next: 3}},
 	}

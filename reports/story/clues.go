@@ -92,7 +92,7 @@ func doubleVote(notes *history.Notes, f checking.Finding, p period) (clue, bool)
 		} else if first.candidate != v.What {
 			restarts := restartsOf(notes, v.Node, first.At, v.At)
 			c := clue{
-				period:   period{from: min(first.At, p.from), to: min(v.At, p.to), nodes: append([]string{v.Node}, p.nodes...)},
+				from: min(first.At, p.from), to: min(v.At, p.to), nodes: append([]string{v.Node}, p.nodes...),
 				sentence: fmt.Sprintf("%s voted for both.", quoted(v.Node)), facts: append(restarts, first.Fact, fact),
 			}
 			if restarts != nil {
@@ -122,7 +122,7 @@ func fallenTerm(notes *history.Notes, p period) (clue, bool) {
 		}
 		fell := fmt.Sprintf("fell from term %d to term %d", previous.What.Term, s.What.Term)
 		return clue{
-			period:   period{from: previous.At, to: s.At, nodes: append([]string{s.Node}, p.nodes...)},
+			from: previous.At, to: s.At, nodes: append([]string{s.Node}, p.nodes...),
 			sentence: fmt.Sprintf("Before that, %s %s.", quoted(s.Node), fell),
 			facts:    []Fact{noted(s.Index, s.Node, s.At, fell)},
 		}, true
@@ -160,7 +160,7 @@ func winnerBehind(notes *history.Notes, p period) (clue, bool) {
 		election.Text = fmt.Sprintf("%s won term %d at %s with %s.",
 			quoted(c.Node), c.What.Term, prose.Seconds(c.At), logEnd(log))
 		return clue{
-			period:   period{from: min(ahead.At, c.At), to: c.At, nodes: []string{c.Node}},
+			from: min(ahead.At, c.At), to: c.At, nodes: []string{c.Node},
 			sentence: fmt.Sprintf("Before that, %s won term %d with a log that %s.", quoted(c.Node), c.What.Term, what),
 			facts:    []Fact{ahead, election},
 		}, true

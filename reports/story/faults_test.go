@@ -79,7 +79,7 @@ func TestFaultSentence(t *testing.T) {
 
 func TestAStallThatEndsByItself(t *testing.T) {
 	f := history.Fault{
-		F: "freeze:block", Took: history.Impact{Frozen: []string{"n1"}}, FaultEvent: history.FaultEvent{Early: 4 * time.Second},
+		F: "freeze:block", Took: history.Impact{Frozen: []string{"n1"}}, Early: 4 * time.Second,
 		InForce: time.Second, Healing: 13 * time.Second, Healed: 17 * time.Second,
 	}
 	require.Contains(t, FaultSentence(f), "from 1.000 s to 13.000 s")

@@ -16,8 +16,8 @@ func powerFailure(index int, at time.Duration, node string, paths ...string) his
 	evidence, _ := json.Marshal(map[string]map[string][]string{"paths_lost": {node: paths}})
 	nodes := []string{node}
 	return history.Fault{
-		FaultEvent: history.FaultEvent{Evidence: evidence},
-		Index:      index, Began: at, InForce: at, Healing: at + time.Second, Healed: at + time.Second,
+		Evidence: evidence,
+		Index:    index, Began: at, InForce: at, Healing: at + time.Second, Healed: at + time.Second,
 		Took: history.Impact{Down: nodes, Killed: nodes, Unsynced: nodes},
 	}
 }
@@ -47,7 +47,7 @@ func TestAStoryNamesTheMissingSync(t *testing.T) {
 
 func TestAKnownBugDoesNotEndThePeriodOfADivergence(t *testing.T) {
 	at := func(at time.Duration, anomaly string, known *history.KnownBug) violation {
-		return violation{Finding: checking.Finding{Anomaly: checking.Anomaly{Name: anomaly}, At: at, Known: known}}
+		return violation{Anomaly: checking.Anomaly{Name: anomaly}, At: at, Known: known}
 	}
 	diverged := at(9, checking.DivergedState, nil)
 	require.Equal(t, time.Duration(5), periodOf(diverged, []violation{

@@ -229,7 +229,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 		return nil, err
 	}
 	return &Target{
-		deployment:  deployment{fromFlags: fromFlags},
+		fromFlags:   fromFlags,
 		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(target.Access{}),
 		names:   map[string]string{},
 		removed: map[string]string{}, gossipers: map[string]string{}, version: version,

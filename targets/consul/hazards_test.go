@@ -28,7 +28,7 @@ func TestHazardsIncludeDefaults(t *testing.T) {
 }
 
 func TestVotersOfAStatus(t *testing.T) {
-	target := &Target{deployment: deployment{ownFile: true}, names: map[string]string{"a:1": "n1", "b:1": "n2"}}
+	target := &Target{ownFile: true, names: map[string]string{"a:1": "n1", "b:1": "n2"}}
 	target.peers.Store("n1", "[{Suffrage:Voter ID:x Address:a:1} {Suffrage:Nonvoter ID:y Address:b:1}]")
 	target.peers.Store("n2", "[{Suffrage:Voter ID:x Address:a:1} {Suffrage:Voter ID:z Address:c:1}]")
 	require.Equal(t, []string{"n1"}, target.Voters("n1"))

@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/targets/internal/tuning"
 )
 
@@ -24,7 +23,7 @@ var serverLimits = []tuning.Limit{
 
 func limit(module, dir, name string, most int64, small ...int64) tuning.Limit {
 	return tuning.Limit{
-		Limit: programs.Limit{Name: name, Module: module, Dir: dir, Type: "int", Least: 1, Most: most}, Small: small,
+		Name: name, Module: module, Dir: dir, Type: "int", Least: 1, Most: most, Small: small,
 	}
 }
 

@@ -246,7 +246,7 @@ func txnResult(a *etcdserverpb.TxnResponse) mvcc.Result {
 func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error) {
 	txn := &mvcc.Txn{}
 	for _, key := range keys {
-		txn.Then = append(txn.Then, mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}})
+		txn.Then = append(txn.Then, mvcc.Op{Range: &mvcc.Range{Key: key}})
 	}
 	r, at, err := c.Do(ctx, mvcc.Op{Txn: txn})
 	if err != nil {
@@ -266,7 +266,7 @@ func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history
 func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
 	txn := &mvcc.Txn{}
 	for _, kv := range read {
-		txn.If = append(txn.If, mvcc.Compare{Span: mvcc.Span{Key: kv.Key}, Field: mvcc.ByMod, Is: "=", Number: kv.Mod})
+		txn.If = append(txn.If, mvcc.Compare{Key: kv.Key, Field: mvcc.ByMod, Is: "=", Number: kv.Mod})
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		txn.Then = append(txn.Then, mvcc.Op{Put: &mvcc.Put{Key: key, Value: values[key]}})

@@ -21,7 +21,7 @@ func serverLimits(v version) []tuning.Limit {
 	}
 	limit := func(dir, name, kind string, least, most int64, small ...int64) tuning.Limit {
 		return tuning.Limit{
-			Limit: programs.Limit{Name: name, Module: serverModule, Dir: dir, Type: kind, Least: least, Most: most},
+			Name: name, Module: serverModule, Dir: dir, Type: kind, Least: least, Most: most,
 			Small: small,
 		}
 	}

@@ -18,7 +18,7 @@ type model struct {
 }
 
 func newModel(revision int64) *model {
-	m := &model{Store: mvcc.Store{Revision: revision}, past: map[int64]*mvcc.Store{}, leases: map[int64]bool{}}
+	m := &model{Revision: revision, past: map[int64]*mvcc.Store{}, leases: map[int64]bool{}}
 	m.past[revision] = m.Clone()
 	return m
 }

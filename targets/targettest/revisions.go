@@ -33,7 +33,7 @@ func revisions(ctx context.Context, t target.Target, cluster *cluster.Cluster) (
 	if !ok {
 		return fmt.Errorf("the target declares revisions, but its client %T does not implement workloads.Store", c)
 	}
-	clean, at, err := store.Do(ctx, mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "\x00", End: "\x00"}}})
+	clean, at, err := store.Do(ctx, mvcc.Op{Delete: &mvcc.Delete{Key: "\x00", End: "\x00"}})
 	if err != nil {
 		return fmt.Errorf("delete all %d keys: %w", clean.Count, err)
 	}
@@ -140,7 +140,7 @@ func watched(ctx context.Context, store workloads.Store, at int64) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	r, _, err := store.Do(ctx,
-		mvcc.Op{Watch: &mvcc.Watch{Span: mvcc.Span{Key: "w"}, From: at + 1, Progress: true, Prev: true}})
+		mvcc.Op{Watch: &mvcc.Watch{Key: "w", From: at + 1, Progress: true, Prev: true}})
 	if err != nil {
 		return fmt.Errorf("watch: %w", err)
 	}

@@ -123,7 +123,7 @@ func manifestJars(jar string) (files []string, err error) {
 		if !ok {
 			continue
 		}
-		for _, name := range strings.Fields(list) {
+		for name := range strings.FieldsSeq(list) {
 			if !filepath.IsAbs(name) {
 				name = filepath.Join(filepath.Dir(jar), name)
 			}

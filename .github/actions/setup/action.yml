@@ -13,7 +13,7 @@ runs:
   steps:
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: 1.26.x
+        go-version: 1.27.x
         check-latest: true
         cache: ${{ inputs.cache }}
     - name: Allow unprivileged user namespaces

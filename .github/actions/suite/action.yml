@@ -43,7 +43,7 @@ runs:
   steps:
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: 1.26.x # a later one may not compile the servers
+        go-version: 1.27.x # a later one may not compile the servers
         check-latest: true
         cache: false
     - name: Install sunder

@@ -102,7 +102,7 @@ func (c Crash) Deliberate() bool {
 
 // Accidental reports whether a line is part of the report of a crash that is not deliberate.
 func Accidental(line string) bool {
-	return !Crash{Said: history.Said[history.Alarm]{What: history.Alarm{What: "panic", Line: line}}}.Deliberate()
+	return !Crash{What: history.Alarm{What: "panic", Line: line}}.Deliberate()
 }
 
 // kindWords is how many words of a formatted message are its kind. A function can give up for several reasons, but the

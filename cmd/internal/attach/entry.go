@@ -88,7 +88,7 @@ func (o *options) Restrict(s *spec.Spec, target *spec.Target, about *history.Tes
 	case strings.Contains(s.Target, "@"):
 		return errors.New("--attach: the cluster has its own version; remove it from --target")
 	}
-	for _, name := range strings.Fields("target-flag server-config tls auth bug speed sites restore") {
+	for name := range strings.FieldsSeq("target-flag server-config tls auth bug speed sites restore") {
 		if s.Given[name] {
 			return fmt.Errorf("--%s is for clusters that sunder starts; remove it", name)
 		}

@@ -233,7 +233,7 @@ var closesFence = regexp.MustCompile("^ {0,3}```+ *$")
 func interpreted(t *testing.T, text string) string {
 	var outside []string
 	inFence := false
-	for _, line := range strings.Split(text, "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		if inFence {
 			inFence = !closesFence.MatchString(line)
 		} else if inFence = line == "```text"; !inFence {

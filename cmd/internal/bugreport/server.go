@@ -45,7 +45,7 @@ func line(h *history.History, test history.Test, e history.Event) string {
 	case e.Kind == history.Invoke:
 		arrow, text = "->", fill.Replace(mask(exchange.Request))
 	case e.Kind == history.Fail:
-		text = fmt.Sprintf("failed without effect: %s %s", e.Err, e.Value)
+		text = fmt.Sprintf("failed without effect: %s %s", e.Err, string(e.Value))
 	case e.Kind == history.Info:
 		text = "no definite answer, so it may have had an effect: " + e.Err
 	case string(e.Value) == "null" && exchange.Absent != "":

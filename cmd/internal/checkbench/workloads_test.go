@@ -30,7 +30,7 @@ func registers(group, perGroup int, versions bool) workload {
 		s.concurrently(n, func() call {
 			key := fmt.Sprintf("r%d.%d", s.IntN(group), s.calls/cmp.Or(perGroup, n+1))
 			old, fresh := held[key], register{value: s.calls + 1}
-			c := call{Event: history.Event{F: []string{"read", "read", "write", "cas"}[s.IntN(4)], Key: key}}
+			c := call{F: []string{"read", "read", "write", "cas"}[s.IntN(4)], Key: key}
 			switch c.F {
 			case "write":
 				c.Value = show(fresh)
@@ -182,7 +182,7 @@ func revisions(s *simulation, n int) {
 		began := s.now
 		for i := range 99 {
 			key := fmt.Sprint("k", s.IntN(10))
-			f, op := "range", mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}}
+			f, op := "range", mvcc.Op{Range: &mvcc.Range{Key: key}}
 			if s.IntN(2) == 0 {
 				f, op = "put", mvcc.Op{Put: &mvcc.Put{Key: key, Value: strconv.Itoa(s.calls)}}
 			}
@@ -265,7 +265,7 @@ func locks(s *simulation, n int) {
 	})
 	s.phase(history.PhaseLoad)
 	event := func(f string, value json.RawMessage) call {
-		return call{Event: history.Event{F: f, Node: "c1", Key: "lock", Value: value}}
+		return call{F: f, Node: "c1", Key: "lock", Value: value}
 	}
 	acquire := event("acquire", nil)
 	s.invoke(&acquire, 1)
@@ -366,7 +366,7 @@ func wideStore(s *simulation, n int) {
 	store := mvcc.Holding(1, nil)
 	s.concurrently(n, func() call {
 		key := fmt.Sprint("k", s.IntN(n/2))
-		f, op := "range", mvcc.Op{Range: &mvcc.Range{Span: mvcc.Span{Key: key}}}
+		f, op := "range", mvcc.Op{Range: &mvcc.Range{Key: key}}
 		if s.IntN(2) == 0 {
 			f, op = "put", mvcc.Op{Put: &mvcc.Put{Key: key, Value: strconv.Itoa(s.calls)}}
 		}

@@ -15,9 +15,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/clock"
 )
 
-// newestGo is the newest release that sunder has been tried with.
-const newestGo = "go1.27.3"
-
 // goEnv returns a setting of a release of Go, which the go command downloads if it is not installed.
 func (i installation) goEnv(release, name string) string {
 	return lastLine(i.with("GOTOOLCHAIN="+release).tool("go", "env", name)) // after the news of the download
@@ -47,12 +44,9 @@ func TestEnvironmentOlderGo(t *testing.T) {
 	require.Contains(t, output, "etcd is built with "+clock.KnownGo+", instead of "+older)
 }
 
-func TestEnvironmentNewestGo(t *testing.T) {
+// This release requires a version of x/net that the installed Go compiles only with the tag http2legacy.
+func TestEnvironmentOnlyTheInstalledGo(t *testing.T) {
 	i := staticInstallation(t)
-	i = i.withGo(i.goEnv(newestGo, "GOROOT"))
-	require.NotContains(t, i.sunder(child.Valid, calmRun(runWithFailpoints+"etcd")...), "etcd is built with")
-
-	// Go 1.27 cannot compile the version of x/net that this release requires.
-	output := i.sunder(child.Valid, calmRun(runWithFailpoints+"etcd@v3.6.13")...)
-	require.Contains(t, output, "etcd is built with "+clock.KnownGo+", instead of "+newestGo)
+	i = i.with("GOTOOLCHAIN=local", "GOCACHE="+i.goEnv("local", "GOCACHE"), "XDG_CACHE_HOME="+t.TempDir())
+	i.sunder(child.Valid, calmRun(runWithFailpoints+"etcd@v3.6.13")...)
 }

@@ -114,7 +114,7 @@ func (r *hostedRunner) try(s step) (string, error) {
 		cmd.Env = append(cmd.Env, name+"="+r.expand(value))
 	}
 	out, err := cmd.CombinedOutput()
-	for _, line := range strings.Fields(string(storedBytes(r.t, outputs))) {
+	for line := range strings.FieldsSeq(string(storedBytes(r.t, outputs))) {
 		name, value, _ := strings.Cut(line, "=")
 		r.values["steps."+s.ID+".outputs."+name] = value
 	}

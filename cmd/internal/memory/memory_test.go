@@ -59,7 +59,7 @@ type nightly struct {
 }
 
 func newNightly(t *testing.T) *nightly {
-	return &nightly{T: t, Options: Options{Limit: 100 << 20}, path: filepath.Join(t.TempDir(), "memory")}
+	return &nightly{T: t, Limit: 100 << 20, path: filepath.Join(t.TempDir(), "memory")}
 }
 
 func (n *nightly) night(runs ...recordtest.Run) record.Result {
@@ -143,7 +143,7 @@ func (n *nightly) page() string {
 // accepting returns entries as release e9c5298d had them.
 func accepting(signatures ...string) (all []tracking.Ticket) {
 	for _, signature := range signatures {
-		all = append(all, tracking.Ticket{KnownBug: history.KnownBug{About: "ticket 7", Signatures: []string{signature}}})
+		all = append(all, tracking.Ticket{About: "ticket 7", Signatures: []string{signature}})
 	}
 	return all
 }
@@ -530,7 +530,7 @@ func BenchmarkAddANight(b *testing.B) {
 		for i := range runs {
 			name := fmt.Sprint("etcd@v3.7.5/docker/kv,register/partition,kill ", i)
 			j.Cases = append(j.Cases, reports.Outcome{Name: name, Class: name})
-			end := &record.End{Outcome: reports.Outcome{Status: reports.Passed, Server: "etcd@v3.7.5"}}
+			end := &record.End{Status: reports.Passed, Server: "etcd@v3.7.5"}
 			if i == 0 {
 				end.Status = reports.Failed
 				end.Violations = []record.Violation{{Signature: fmt.Sprint("log/", nights/7), Why: strings.Repeat("word ", 50)}}

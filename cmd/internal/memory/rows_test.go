@@ -36,7 +36,7 @@ func rows(r record.Result) (all []string) {
 }
 
 func ticket(signatures ...string) tracking.Ticket {
-	return tracking.Ticket{KnownBug: history.KnownBug{About: "https://example.org/7", Target: "raft", Signatures: signatures}}
+	return tracking.Ticket{About: "https://example.org/7", Target: "raft", Signatures: signatures}
 }
 
 func fixed(commit string, signatures ...string) tracking.Ticket {
@@ -456,7 +456,7 @@ func TestOverdue(t *testing.T) {
 	for want, days := range map[time.Duration][]int{3 * day / 2: {0}, 9 * day / 2: {0, 1, 4, 5}, retired: {0, 7, 14}} {
 		var nights []nightLink
 		for _, d := range days {
-			nights = append(nights, nightLink{night: night{Started: time.Unix(0, 0).AddDate(0, 0, d)}})
+			nights = append(nights, nightLink{Started: time.Unix(0, 0).AddDate(0, 0, d)})
 		}
 		require.Equal(t, want, overdue(nights).Sub(nights[len(nights)-1].Started))
 	}

@@ -81,7 +81,7 @@ func read(dir string) (r Record, whole bool, err error) {
 		}
 		return r, r.Reported, err
 	case len(r.Jobs) == 0:
-		r.Jobs = []Job{{Plan: Plan{Imported: true}, State: Running}}
+		r.Jobs = []Job{{Imported: true, State: Running}}
 		r.Problems = append(r.Problems, Damage(dir, fmt.Errorf("the suite left nothing: %w", err)))
 	case err == nil:
 		r.restore(shown)
@@ -199,7 +199,7 @@ func (j Job) judgeUnplanned(name string, e evidence) *End {
 		possible = []reports.Expectation{""}
 	}
 
-	end := End{Outcome: reports.Outcome{Status: reports.NotRun}}
+	end := End{Status: reports.NotRun}
 	harmless := false
 	for _, expect := range possible {
 		one := classify(expect, e, nil)

@@ -10,7 +10,7 @@ import (
 
 func TestChance(t *testing.T) {
 	of := func(episodes int, load time.Duration) sample {
-		return sample{Count: Count{Episodes: episodes}, load: load}
+		return sample{Episodes: episodes, load: load}
 	}
 	require.InDelta(t, 1.0/1024, chance(of(10, time.Minute), of(0, time.Minute)), 1e-9)
 	require.InDelta(t, 5.0/16, chance(of(3, time.Minute), of(1, time.Minute)), 1e-9)
@@ -47,7 +47,7 @@ func TestOnlyARiseIsSignificant(t *testing.T) {
 func TestAShardRunsTheBaseIfAllShardsTogetherCanShowARise(t *testing.T) {
 	end := &End{Load: time.Minute, Counts: map[string]Count{"lease/x": {Times: 4, Episodes: 4}}}
 	for shards, want := range map[int][]string{0: nil, 2: nil, 3: {"lease/x"}} {
-		_, open := Job{Plan: Plan{Shards: shards}, Attempts: []Attempt{{Number: 1, Role: OfSearch, End: end}}}.Tolerated()
+		_, open := Job{Shards: shards, Attempts: []Attempt{{Number: 1, Role: OfSearch, End: end}}}.Tolerated()
 		require.Equal(t, want, open, shards)
 	}
 }

@@ -219,12 +219,12 @@ func recordOf(kind record.Kind, runs int) record.Record {
 			j.Cases = j.Cases[:1]
 		}
 		for i := range runs / shards {
-			end := &record.End{Outcome: reports.Outcome{Status: reports.Passed, Why: "No violation was found."}}
+			end := &record.End{Status: reports.Passed, Why: "No violation was found."}
 			switch i % 20 {
 			case 0, 10:
-				end = &record.End{Outcome: reports.Outcome{Status: reports.Failed}, Violations: []record.Violation{{Signature: fmt.Sprint("log/", i%70)}}}
+				end = &record.End{Status: reports.Failed, Violations: []record.Violation{{Signature: fmt.Sprint("log/", i%70)}}}
 			case 1:
-				end = &record.End{Outcome: reports.Outcome{Status: reports.Unknown, Reason: checking.TestedTooLittle}}
+				end = &record.End{Status: reports.Unknown, Reason: checking.TestedTooLittle}
 			}
 			j.Attempts = append(j.Attempts, record.Attempt{Number: i + 1, Role: role, Case: i, Dir: fmt.Sprint(shard, i), End: end})
 		}

@@ -139,7 +139,7 @@ func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 		case ctx.Err() != nil:
 			return a, nil //nolint:nilerr // the test case stays not run
 		case err != nil:
-			a.End = &End{Outcome: reports.Outcome{Status: reports.Broken, Why: err.Error()}, Unfinished: true}
+			a.End = &End{Status: reports.Broken, Why: err.Error(), Unfinished: true}
 			return p.dir.addAttempt(a)
 		}
 	}

@@ -23,7 +23,7 @@ func TestTotals(t *testing.T) {
 	}
 	invalid := reports.Totals{Server: "etcd", Runs: 1, Linearizable: reports.Answers{No: 1}}
 	attempt := func(role Role, status reports.Status, t *reports.Totals) Attempt {
-		return Attempt{Role: role, End: &End{Outcome: reports.Outcome{Server: "etcd", Status: status}, Totals: t}}
+		return Attempt{Role: role, End: &End{Server: "etcd", Status: status, Totals: t}}
 	}
 	hit := attempt(Repeat, reports.Failed, &invalid)
 	hit.End.Violations = []Violation{{Signature: "linear/stale-read"}}

@@ -6,12 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
-	"github.com/sunder-dev/sunder/reports"
 )
 
 func TestTheFirstTryWithAFindingOfItsTargetIsEvidence(t *testing.T) {
 	end := func(server string) *record.End {
-		return &record.End{Outcome: reports.Outcome{Server: server}, Violations: []record.Violation{{Signature: "linear/stale-read"}}}
+		return &record.End{Server: server, Violations: []record.Violation{{Signature: "linear/stale-read"}}}
 	}
 	j := record.Job{Attempts: []record.Attempt{{Number: 1, Role: record.OfCase, End: end("etcd@v3.7.5")}}}
 	for server, want := range map[string]bool{"etcd@v3.7.5": false, "consul@v1.22.7": true} {

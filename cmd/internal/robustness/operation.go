@@ -151,7 +151,7 @@ func (r request) op() (f string, op mvcc.Op, err error) {
 	}
 	txn := &mvcc.Txn{}
 	for _, c := range r.Txn.Conditions {
-		compare := mvcc.Compare{Span: mvcc.Span{Key: c.Key}, Field: mvcc.ByMod, Is: "=", Number: c.ExpectedRevision}
+		compare := mvcc.Compare{Key: c.Key, Field: mvcc.ByMod, Is: "=", Number: c.ExpectedRevision}
 		if c.ExpectedVersion > 0 {
 			compare.Field, compare.Number = mvcc.ByVersion, c.ExpectedVersion
 		}
@@ -183,7 +183,7 @@ func opsOf(steps []step) (ops []mvcc.Op, err error) {
 		case typePut:
 			ops = append(ops, mvcc.Op{Put: &mvcc.Put{Key: s.Put.Key, Value: s.Put.Value.String(), Lease: s.Put.LeaseID}})
 		case typeDelete:
-			ops = append(ops, mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: s.Delete.Key}}})
+			ops = append(ops, mvcc.Op{Delete: &mvcc.Delete{Key: s.Delete.Key}})
 		default:
 			return nil, fmt.Errorf("a transaction has an operation of the unknown type %.40q", s.Type)
 		}

@@ -61,7 +61,7 @@ const firstChange = 2
 // last. If creations is set, a put without IsCreate claims that its key existed.
 func (w watch) call(creations bool) call {
 	q := w.Request
-	asked := &mvcc.Watch{Span: mvcc.Span{Key: q.Key}, From: q.Revision, Prev: q.WithPrevKV, Progress: q.WithProgressNotify}
+	asked := &mvcc.Watch{Key: q.Key, From: q.Revision, Prev: q.WithPrevKV, Progress: q.WithProgressNotify}
 	if q.WithPrefix {
 		asked.Span = mvcc.Span{Key: cmp.Or(q.Key, lowestKey), End: mvcc.Prefix(q.Key).End}
 	}
@@ -97,7 +97,7 @@ func (w watch) call(creations bool) call {
 func (e event) model() mvcc.Event {
 	one := mvcc.Event{KV: keyValue{Key: e.Key, Value: e.Value, ModRevision: e.Revision}.model()}
 	if e.Type == typeDelete {
-		one = mvcc.Event{KV: mvcc.KV{Key: e.Key, Mod: e.Revision}, Deleted: true}
+		one = mvcc.Event{Key: e.Key, Mod: e.Revision, Deleted: true}
 	} else if e.IsCreate {
 		one.Create = e.Revision
 	}

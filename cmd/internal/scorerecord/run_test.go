@@ -12,7 +12,7 @@ import (
 
 // It had less time for a false alarm than the score would count.
 func TestAShortenedControlRunIsUnknown(t *testing.T) {
-	passed := record.End{Outcome: reports.Outcome{Status: reports.Passed}}
+	passed := record.End{Status: reports.Passed}
 	require.Equal(t, score.Passed, scoreStatus(score.Planned{}, passed, reports.Summary{}))
 	require.Equal(t, score.Unsure, scoreStatus(score.Planned{}, passed, reports.Summary{Shortened: "the load ended early"}))
 }

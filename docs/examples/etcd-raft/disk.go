@@ -23,9 +23,9 @@ type disk struct {
 
 // A record is one atomic write.
 type record struct {
-	HardState raftpb.HardState
-	Entries   []raftpb.Entry
-	Snapshot  raftpb.Snapshot
+	HardState *raftpb.HardState
+	Entries   []*raftpb.Entry
+	Snapshot  *raftpb.Snapshot
 }
 
 // The number of entries between snapshots, and the number kept for lagging followers.
@@ -45,8 +45,8 @@ func open(dir string, voters []uint64) (*disk, error) {
 		return nil, err
 	}
 	d := &disk{MemoryStorage: raft.NewMemoryStorage(), file: file, kept: 1}
-	first := raftpb.SnapshotMetadata{ConfState: raftpb.ConfState{Voters: voters}, Index: 1, Term: 1}
-	if err := d.ApplySnapshot(raftpb.Snapshot{Metadata: first}); err != nil {
+	first := &raftpb.SnapshotMetadata{ConfState: &raftpb.ConfState{Voters: voters}, Index: new(uint64(1)), Term: new(uint64(1))}
+	if err := d.ApplySnapshot(&raftpb.Snapshot{Metadata: first}); err != nil {
 		return nil, err
 	}
 	whole := int64(0)
@@ -107,7 +107,7 @@ func (d *disk) save(r record, sync bool) error {
 // remember applies a record to the in-memory storage.
 func (d *disk) remember(r record) error {
 	if !raft.IsEmptySnap(r.Snapshot) {
-		d.kept = r.Snapshot.Metadata.Index
+		d.kept = r.Snapshot.Metadata.GetIndex()
 		if err := d.ApplySnapshot(r.Snapshot); err != nil && !errors.Is(err, raft.ErrSnapOutOfDate) {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // A node is one member. Only the goroutine in run touches its state.
@@ -142,13 +143,16 @@ func (n *node) propose(c command) error {
 	if err != nil {
 		return err
 	}
+	var kind raftpb.ConfChangeType
 	switch c.Op {
 	case "add":
-		return n.raft.ProposeConfChange(raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: c.Member, Context: data})
+		kind = raftpb.ConfChangeAddNode
 	case "remove":
-		return n.raft.ProposeConfChange(raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode, NodeID: c.Member, Context: data})
+		kind = raftpb.ConfChangeRemoveNode
+	default:
+		return n.raft.Propose(data)
 	}
-	return n.raft.Propose(data)
+	return n.raft.ProposeConfChange(&raftpb.ConfChange{Type: &kind, NodeId: &c.Member, Context: data})
 }
 
 // process handles a Ready in the required order: store, send, apply.
@@ -191,39 +195,39 @@ func (n *node) restore() error {
 		return err
 	}
 	n.state = store{Values: map[string]string{}, Removed: map[uint64]bool{}}
-	n.voters = &s.Metadata.ConfState
-	n.applied = s.Metadata.Index
+	n.voters = s.Metadata.ConfState
+	n.applied = s.Metadata.GetIndex()
 	if len(s.Data) == 0 {
 		return nil // the initial snapshot
 	}
 	return json.Unmarshal(s.Data, &n.state)
 }
 
-func (n *node) apply(e raftpb.Entry) error {
-	n.applied = e.Index
+func (n *node) apply(e *raftpb.Entry) error {
+	n.applied = e.GetIndex()
 	if len(e.Data) == 0 {
 		return nil // a new leader's no-op
 	}
 	data := e.Data
 	var change raftpb.ConfChange
-	if e.Type == raftpb.EntryConfChange {
-		if err := change.Unmarshal(e.Data); err != nil {
-			return fmt.Errorf("entry %d: %w", e.Index, err)
+	if e.GetType() == raftpb.EntryConfChange {
+		if err := proto.Unmarshal(e.Data, &change); err != nil {
+			return fmt.Errorf("entry %d: %w", e.GetIndex(), err)
 		}
 		data = change.Context
 	}
 	var c command
 	if err := json.Unmarshal(data, &c); err != nil {
-		return fmt.Errorf("entry %d: %w", e.Index, err)
+		return fmt.Errorf("entry %d: %w", e.GetIndex(), err)
 	}
 
 	var out result
 	if isLastVoter := slices.Equal(n.voters.Voters, []uint64{c.Member}); c.Op != "remove" || !isLastVoter {
 		out = n.state.apply(c)
 	}
-	if e.Type == raftpb.EntryConfChange && out.Done {
-		n.voters = n.raft.ApplyConfChange(change) // a repeated change has no effect
-		if err := n.snapshot(); err != nil {      // a new member refuses a snapshot that does not list it
+	if e.GetType() == raftpb.EntryConfChange && out.Done {
+		n.voters = n.raft.ApplyConfChange(&change) // a repeated change has no effect
+		if err := n.snapshot(); err != nil {       // a new member refuses a snapshot that does not list it
 			return err
 		}
 	}

@@ -26,35 +26,36 @@ type server struct {
 // simulated is a server's log storage and initial voters.
 type simulated struct {
 	*raft.MemoryStorage
-	voters raftpb.ConfState
+	voters *raftpb.ConfState
 }
 
-func (d *simulated) InitialState() (raftpb.HardState, raftpb.ConfState, error) {
+func (d *simulated) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 	hard, _, err := d.MemoryStorage.InitialState()
 	return hard, d.voters, err
 }
 
 // newServer starts a server from its persisted state.
 func newServer(b sim.Boot, forgetful bool) (sim.Server, error) {
-	d := &simulated{MemoryStorage: raft.NewMemoryStorage()}
+	d := &simulated{MemoryStorage: raft.NewMemoryStorage(), voters: &raftpb.ConfState{}}
 	for _, peer := range b.Peers {
 		d.voters.Voters = append(d.voters.Voters, uint64(peer))
 	}
 	snapshot := b.Stored.Snapshot
 	if snapshot.Index > 0 {
-		at := raftpb.SnapshotMetadata{Index: snapshot.Index, Term: snapshot.Term, ConfState: d.voters}
-		if err := d.ApplySnapshot(raftpb.Snapshot{Data: snapshot.Data, Metadata: at}); err != nil {
+		at := &raftpb.SnapshotMetadata{Index: &snapshot.Index, Term: &snapshot.Term, ConfState: d.voters}
+		if err := d.ApplySnapshot(&raftpb.Snapshot{Data: snapshot.Data, Metadata: at}); err != nil {
 			return nil, err
 		}
 	}
 	if hard := b.Stored.HardState; hard.Term > 0 {
-		if err := d.SetHardState(raftpb.HardState{Term: hard.Term, Vote: uint64(hard.Vote), Commit: snapshot.Index}); err != nil {
+		state := &raftpb.HardState{Term: &hard.Term, Vote: new(uint64(hard.Vote)), Commit: &snapshot.Index}
+		if err := d.SetHardState(state); err != nil {
 			return nil, err
 		}
 	}
-	var entries []raftpb.Entry
+	var entries []*raftpb.Entry
 	for _, e := range b.Stored.Entries {
-		entries = append(entries, raftpb.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
+		entries = append(entries, &raftpb.Entry{Index: &e.Index, Term: &e.Term, Data: e.Data})
 	}
 	if err := d.Append(entries); err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func (s *server) Tick() {
 
 func (s *server) Step(m sim.Message) {
 	s.settle()
-	_ = s.RawNode.Step(m.Body.(raftpb.Message)) // a rejected message counts as lost
+	_ = s.RawNode.Step(m.Body.(*raftpb.Message)) // a rejected message counts as lost
 }
 
 func (s *server) Propose(data []byte) {
@@ -99,7 +100,7 @@ func (s *server) Read(id uint64) {
 
 func (s *server) Status() sim.Status {
 	b := s.BasicStatus()
-	return sim.Status{Leads: b.RaftState == raft.StateLeader, Term: b.Term, Committed: b.Commit}
+	return sim.Status{Leads: b.RaftState == raft.StateLeader, Term: b.GetTerm(), Committed: b.GetCommit()}
 }
 
 func (s *server) Ready() (out sim.Ready) {
@@ -110,22 +111,22 @@ func (s *server) Ready() (out sim.Ready) {
 	rd := s.RawNode.Ready()
 	s.pending = &rd
 	if !raft.IsEmptyHardState(rd.HardState) {
-		if vote := sim.ID(rd.Vote); !s.forgetful {
-			out.HardState = &sim.HardState{Term: rd.Term, Vote: vote}
+		if vote := sim.ID(rd.GetVote()); !s.forgetful {
+			out.HardState = &sim.HardState{Term: rd.GetTerm(), Vote: vote}
 		}
 		must(s.disk.SetHardState(rd.HardState))
 	}
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		at := rd.Snapshot.Metadata
-		out.Snapshot = &sim.Snapshot{Index: at.Index, Term: at.Term, Data: rd.Snapshot.Data}
+		out.Snapshot = &sim.Snapshot{Index: at.GetIndex(), Term: at.GetTerm(), Data: rd.Snapshot.Data}
 		must(s.disk.ApplySnapshot(rd.Snapshot))
 	}
 	out.Entries, out.Committed = entriesOf(rd.Entries), entriesOf(rd.CommittedEntries)
 	must(s.disk.Append(rd.Entries))
 	for _, m := range rd.Messages {
-		out.Messages = append(out.Messages, sim.Message{From: sim.ID(m.From), To: sim.ID(m.To), Body: m})
-		if m.Type == raftpb.MsgSnap { // the follower's next response shows whether it arrived
-			s.ReportSnapshot(m.To, raft.SnapshotFinish)
+		out.Messages = append(out.Messages, sim.Message{From: sim.ID(m.GetFrom()), To: sim.ID(m.GetTo()), Body: m})
+		if m.GetType() == raftpb.MsgSnap { // the follower's next response shows whether it arrived
+			s.ReportSnapshot(m.GetTo(), raft.SnapshotFinish)
 		}
 	}
 	for _, r := range rd.ReadStates {
@@ -137,11 +138,11 @@ func (s *server) Ready() (out sim.Ready) {
 // Snapshot implements sim.Compacter.
 func (s *server) Snapshot(index uint64, data []byte) (out sim.Snapshot, held bool) {
 	s.settle()
-	made, err := s.disk.CreateSnapshot(index, &s.disk.voters, data)
+	made, err := s.disk.CreateSnapshot(index, s.disk.voters, data)
 	if err != nil {
 		return out, false // a later snapshot exists
 	}
-	return sim.Snapshot{Index: index, Term: made.Metadata.Term, Data: data}, true
+	return sim.Snapshot{Index: index, Term: made.Metadata.GetTerm(), Data: data}, true
 }
 
 // Compact implements sim.Compacter.
@@ -153,9 +154,9 @@ func (s *server) Compact(snapshot sim.Snapshot, keep uint64, _ int) {
 	}
 }
 
-func entriesOf(all []raftpb.Entry) (out []sim.Entry) {
+func entriesOf(all []*raftpb.Entry) (out []sim.Entry) {
 	for _, e := range all {
-		out = append(out, sim.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
+		out = append(out, sim.Entry{Index: e.GetIndex(), Term: e.GetTerm(), Data: e.Data})
 	}
 	return out
 }

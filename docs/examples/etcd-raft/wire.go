@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // wire carries messages between nodes, and may lose any.
 type wire struct {
 	id        uint64
-	received  chan raftpb.Message
-	snapshots chan uint64                    // the nodes that a snapshot was sent to
-	queues    map[uint64]chan raftpb.Message // by the number of the node
+	received  chan *raftpb.Message
+	snapshots chan uint64                     // the nodes that a snapshot was sent to
+	queues    map[uint64]chan *raftpb.Message // by the number of the node
 }
 
 // listen starts receiving and sending messages.
@@ -22,10 +23,10 @@ func listen(id uint64, peers map[uint64]string) (*wire, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &wire{id, make(chan raftpb.Message, 256), make(chan uint64, 256), map[uint64]chan raftpb.Message{}}
+	w := &wire{id, make(chan *raftpb.Message, 256), make(chan uint64, 256), map[uint64]chan *raftpb.Message{}}
 	for peer, addr := range peers {
 		if peer != numberOf(id) {
-			w.queues[peer] = make(chan raftpb.Message, 256)
+			w.queues[peer] = make(chan *raftpb.Message, 256)
 			go w.carry(addr, w.queues[peer])
 		}
 	}
@@ -41,13 +42,13 @@ func listen(id uint64, peers map[uint64]string) (*wire, error) {
 	return w, nil
 }
 
-func (w *wire) send(messages []raftpb.Message) {
+func (w *wire) send(messages []*raftpb.Message) {
 	for _, m := range messages {
 		select {
-		case w.queues[numberOf(m.To)] <- m:
+		case w.queues[numberOf(m.GetTo())] <- m:
 		default: // the queue is full: drop the message
-			if m.Type == raftpb.MsgSnap {
-				w.sent(m.To)
+			if m.GetType() == raftpb.MsgSnap {
+				w.sent(m.GetTo())
 			}
 		}
 	}
@@ -57,22 +58,22 @@ func (w *wire) receive(conn net.Conn) {
 	defer conn.Close()
 	for stream := gob.NewDecoder(conn); ; {
 		var data []byte
-		var m raftpb.Message
-		if stream.Decode(&data) != nil || m.Unmarshal(data) != nil {
+		m := new(raftpb.Message)
+		if stream.Decode(&data) != nil || proto.Unmarshal(data, m) != nil {
 			return
 		}
-		if m.To == w.id { // a replacement must not answer for the former member at its address
+		if m.GetTo() == w.id { // a replacement must not answer for the former member at its address
 			w.received <- m
 		}
 	}
 }
 
 // carry sends messages to one node.
-func (w *wire) carry(addr string, queue <-chan raftpb.Message) {
+func (w *wire) carry(addr string, queue <-chan *raftpb.Message) {
 	var conn net.Conn
 	var stream *gob.Encoder
 	for m := range queue {
-		data, err := m.Marshal()
+		data, err := proto.Marshal(m)
 		if err == nil && conn == nil {
 			if conn, err = net.DialTimeout("tcp", addr, 200*time.Millisecond); err == nil {
 				stream = gob.NewEncoder(conn)
@@ -87,8 +88,8 @@ func (w *wire) carry(addr string, queue <-chan raftpb.Message) {
 				conn = nil
 			}
 		}
-		if m.Type == raftpb.MsgSnap {
-			w.sent(m.To)
+		if m.GetType() == raftpb.MsgSnap {
+			w.sent(m.GetTo())
 		}
 	}
 }

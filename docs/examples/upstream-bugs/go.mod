@@ -1,6 +1,6 @@
 module example.com/upstreambugs
 
-go 1.26.0
+go 1.27.0
 
 // These are the versions in Consul v1.22.7.
 require (

@@ -8,9 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/docker/docker/api/types/container"
+	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/volume"
 	"github.com/docker/docker/pkg/stdcopy"
+	"github.com/moby/moby/api/types/container"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -64,11 +65,12 @@ func (f *Fleet) startAgent(ctx context.Context, program string, r testcontainers
 		return nil, err
 	}
 	engine := f.engine.client
+	start := func() error { return engine.ContainerStart(ctx, a.id, dockercontainer.StartOptions{}) }
 	stream, err := engine.ContainerAttach(ctx, a.id,
-		container.AttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
+		dockercontainer.AttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
 	if err != nil {
 		// Podman sets a container up when it is attached, and only a start says why that fails.
-		return nil, errors.Join(fmt.Errorf("attach: %w", err), engine.ContainerStart(ctx, a.id, container.StartOptions{}))
+		return nil, errors.Join(fmt.Errorf("attach: %w", err), start())
 	}
 	output, demultiplexed := io.Pipe()
 	go func() {
@@ -82,7 +84,7 @@ func (f *Fleet) startAgent(ctx context.Context, program string, r testcontainers
 		<-a.ended
 	}
 	defer context.AfterFunc(ctx, a.disconnect)()
-	if err = engine.ContainerStart(ctx, a.id, container.StartOptions{}); err == nil {
+	if err = start(); err == nil {
 		a.conn, err = nodeagent.Connect("container "+a.label, output, stream.Conn)
 	}
 	if err != nil {

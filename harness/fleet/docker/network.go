@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/docker/docker/api/types/network"
+	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 )
 
@@ -26,7 +26,7 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 			continue
 		}
 		making, cancel := uncancelled(ctx)
-		ipam := network.IPAMConfig{Subnet: subnet.String(), Gateway: subnet.Addr().Next().String()}
+		ipam := network.IPAMConfig{Subnet: subnet, Gateway: subnet.Addr().Next()}
 		request := testcontainers.NetworkRequest{ //nolint:staticcheck // the successor cannot name a network
 			Name: f.networkName(), Driver: "bridge", Labels: f.labels(),
 			IPAM: &network.IPAM{Config: []network.IPAMConfig{ipam}},

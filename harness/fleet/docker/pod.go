@@ -9,9 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/api/types/network"
+	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/docker/go-connections/nat"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
@@ -62,12 +63,12 @@ func (f *Fleet) startPod(ctx context.Context, p *pod) (err error) {
 		},
 		EndpointSettingsModifier: func(e map[string]*network.EndpointSettings) {
 			for _, settings := range e {
-				settings.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: p.addr.String()}
+				settings.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: p.addr}
 			}
 		},
 	}
 	for port := range f.published() {
-		request.ExposedPorts = append(request.ExposedPorts, string(port))
+		request.ExposedPorts = append(request.ExposedPorts, port.String())
 	}
 	if p.agent, err = f.startNodeAgent(ctx, request); err != nil {
 		return err
@@ -120,13 +121,14 @@ func (f *Fleet) numbers() map[string]int {
 
 // published returns the ports that the engine must forward from loopback. There are none if containers can be reached
 // directly, which is better: the engine's proxy accepts connections even for a node that is down.
-func (f *Fleet) published() nat.PortMap {
+func (f *Fleet) published() network.PortMap {
 	if f.engine.direct() {
 		return nil
 	}
-	ports := nat.PortMap{}
+	ports := network.PortMap{}
+	loopback := []network.PortBinding{{HostIP: netip.MustParseAddr("127.0.0.1")}}
 	for _, n := range f.numbers() {
-		ports[nat.Port(fmt.Sprintf("%d/tcp", n))] = []nat.PortBinding{{HostIP: "127.0.0.1"}}
+		ports[network.MustParsePort(fmt.Sprintf("%d/tcp", n))] = loopback
 	}
 	return ports
 }
@@ -171,7 +173,7 @@ const (
 )
 
 // forwarded returns the addresses of those ports of a container that the engine reports, by their names.
-func (f *Fleet) forwarded(c container.InspectResponse) map[string]string {
+func (f *Fleet) forwarded(c dockercontainer.InspectResponse) map[string]string {
 	reach := map[string]string{}
 	if c.NetworkSettings == nil {
 		return reach

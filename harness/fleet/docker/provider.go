@@ -8,9 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/docker/docker/api/types/image"
-	"github.com/docker/docker/client"
 	dockerspec "github.com/moby/docker-image-spec/specs-go/v1"
+	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 )
 
@@ -56,7 +55,7 @@ func (e *Engine) provider(ctx context.Context) (*testcontainers.DockerProvider, 
 // hostVariable is held while DOCKER_HOST is changed.
 var hostVariable sync.Mutex
 
-// makeProvider makes a provider that uses the engine's client. The library looks for an engine by itself and ignores
+// makeProvider makes a provider for the engine. The library looks for an engine by itself and ignores
 // Docker contexts. Only the environment can point it at the correct engine.
 func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 	hostVariable.Lock()
@@ -80,9 +79,16 @@ func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("testcontainers: %w", err)
 	}
-	err = provider.Close() // closes the library's own client, which may be for another engine
-	provider.SetClient(imagesPresent{e.client})
-	return provider, err
+	if err := provider.Close(); err != nil { // closes the library's own client, which may be for another engine
+		return nil, err
+	}
+	// The library takes Moby's client, and closes its connections after each request.
+	c, err := client.New(client.WithHost(e.client.DaemonHost()), client.WithAPIVersion(e.api))
+	if err != nil {
+		return nil, err
+	}
+	provider.SetClient(imagesPresent{c})
+	return provider, nil
 }
 
 // imagesPresent tells testcontainers that every image exists and exposes no port. The fleet gets its images itself.
@@ -92,8 +98,8 @@ type imagesPresent struct{ client.APIClient }
 
 func (imagesPresent) ImageInspect(
 	context.Context, string, ...client.ImageInspectOption,
-) (image.InspectResponse, error) {
-	return image.InspectResponse{Config: &dockerspec.DockerOCIImageConfig{}}, nil
+) (client.ImageInspectResult, error) {
+	return client.ImageInspectResult{Config: &dockerspec.DockerOCIImageConfig{}}, nil
 }
 
 // caught turns a panic into an error: testcontainers panics if it cannot reach an engine.

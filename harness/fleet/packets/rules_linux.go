@@ -67,7 +67,7 @@ func newRules(table string, peers []netip.Addr, namespace int) (*Rules, error) {
 	// Run before all other filters, so that packets that they drop still count as having passed the link.
 	f.chain = conn.AddChain(&nftables.Chain{
 		Name: "links", Table: f.table, Type: nftables.ChainTypeFilter,
-		Hooknum: nftables.ChainHookInput, Priority: nftables.ChainPriorityRef(*nftables.ChainPriorityFilter - 10),
+		Hooknum: nftables.ChainHookInput, Priority: new(*nftables.ChainPriorityFilter - 10),
 	})
 	for _, p := range peers {
 		conn.AddObj(&nftables.CounterObj{Table: f.table, Name: passed + p.String()})

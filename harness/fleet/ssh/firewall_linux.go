@@ -82,7 +82,7 @@ func newFirewall(r role) (f *firewall, err error) {
 	}
 	input := c.AddChain(&nftables.Chain{
 		Table: f.table, Name: "input", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookInput,
-		Priority: nftables.ChainPriorityRef(*nftables.ChainPriorityFilter - 10), // before the host's own rules
+		Priority: new(*nftables.ChainPriorityFilter - 10), // before the host's own rules
 	})
 	first, last := binaryutil.BigEndian.PutUint16(r.Port), binaryutil.BigEndian.PutUint16(r.Port+ports-1)
 	for _, protocol := range []byte{unix.IPPROTO_TCP, unix.IPPROTO_UDP} {

@@ -59,7 +59,7 @@ const register = `{:process 0, :type :invoke, :f :write, :value 1, :time 5, :ind
 
 func eventsOf(h *history.History) (lines []string) {
 	for e := range h.Events() {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%d %s %s %s %s %s", e.Process, e.Kind, e.F, e.Key, e.Value, e.Err)))
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%d %s %s %s %s %s", e.Process, e.Kind, e.F, e.Key, string(e.Value), e.Err)))
 	}
 	return lines
 }

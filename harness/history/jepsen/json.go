@@ -16,7 +16,7 @@ import (
 // ReadJSON reads operations as JSON objects, either in one array or one after the other:
 // [{"process":0,"type":"invoke",…}, …]. The fields mean the same as in EDN.
 func ReadJSON(r io.Reader, name string) (*history.History, error) {
-	limited := &lookahead{window: window{r: r}}
+	limited := &lookahead{r: r}
 	limited.refill()
 	array := bytes.HasPrefix(bytes.TrimSpace(limited.text), []byte("["))
 	d := json.NewDecoder(limited)
@@ -31,6 +31,9 @@ func ReadJSON(r io.Reader, name string) (*history.History, error) {
 		o, client, err := s.decodeOperation(d)
 		if limited.broken != nil {
 			break
+		}
+		if at, ok := errors.AsType[*json.SyntaxError](err); ok && array && at.Offset == limited.read {
+			break // the decoder repeats the error below
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s; operation %d is invalid: %w", name, wanted, i, err)

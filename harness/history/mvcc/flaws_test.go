@@ -11,7 +11,7 @@ func TestFlaws(t *testing.T) {
 	put := func(key string) Op { return Op{Put: &Put{Key: key}} }
 	del := func(key, end string) Op { return Op{Delete: &Delete{Span: Span{key, end}}} }
 	then := func(ops ...Op) Op { return Op{Txn: &Txn{Then: ops}} }
-	reads := func(n int) Op { return then(slices.Repeat([]Op{{Range: &Range{Span: Span{Key: "a"}}}}, n)...) }
+	reads := func(n int) Op { return then(slices.Repeat([]Op{{Range: &Range{Key: "a"}}}, n)...) }
 	for name, c := range map[string]struct {
 		op   Op
 		want []string

@@ -33,7 +33,7 @@ func TestAnswers(t *testing.T) {
 		{"what changed since", Op{Range: &Range{Span: all, MinMod: 4}}, Result{KVs: KVs{b, c}, Count: 3}, 5},
 		{"what is old", Op{Range: &Range{Span: all, MaxCreate: 2}}, Result{KVs: KVs{a}, Count: 3}, 5},
 		{"how many", Op{Range: &Range{Span: all, CountOnly: true}}, Result{Count: 3}, 5},
-		{"nothing there", Op{Delete: &Delete{Span: Span{Key: "x"}}}, Result{}, 5},
+		{"nothing there", Op{Delete: &Delete{Key: "x"}}, Result{}, 5},
 		{"two at once", Op{Delete: &Delete{Span: Span{"b", "d"}, Prev: true}}, Result{KVs: KVs{b, c}, Count: 2}, 6},
 		{
 			"a transaction that reads what it wrote",
@@ -46,7 +46,7 @@ func TestAnswers(t *testing.T) {
 			}},
 			Result{Succeeded: true, All: []Result{{KVs: KVs{a}}, {KVs: KVs{{"a", "1a", 2, 6, 2, 0}}, Count: 1}, {}}}, 6,
 		},
-		{"no value to compare", Op{Txn: &Txn{If: []Compare{{Span: Span{Key: "x"}, Field: ByValue, Is: "!", Value: "y"}}}}, Result{}, 5},
+		{"no value to compare", Op{Txn: &Txn{If: []Compare{{Key: "x", Field: ByValue, Is: "!", Value: "y"}}}}, Result{}, 5},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			s := filled(t)
@@ -66,7 +66,7 @@ func TestFailedRequestsChangeNothing(t *testing.T) {
 	for _, op := range []Op{
 		{Put: &Put{Key: "x", KeepLease: true}},
 		{Txn: &Txn{Then: []Op{{Put: &Put{Key: "a", Value: "9"}}, {Put: &Put{Key: "x", KeepValue: true}}}}},
-		{Txn: &Txn{If: []Compare{{Span: Span{Key: "a"}, Field: ByMod, Is: "~"}}}},
+		{Txn: &Txn{If: []Compare{{Key: "a", Field: ByMod, Is: "~"}}}},
 		{Compact: 3},
 	} {
 		_, err := s.Apply(op)

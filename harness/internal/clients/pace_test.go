@@ -15,7 +15,7 @@ import (
 
 func TestTheLimitIsCorrectedInBothDirections(t *testing.T) {
 	const measured, ms = 100, time.Millisecond
-	p := &pacer{pool: &Pool{Config: Config{OpTimeout: time.Second}}, baseline: 5 * ms}
+	p := &pacer{pool: &Pool{OpTimeout: time.Second}, baseline: 5 * ms}
 	for name, c := range map[string]struct {
 		limit              float64
 		answered, timedOut int
@@ -108,9 +108,9 @@ func TestAStoreThatServesLateIsMeasuredAgain(t *testing.T) {
 
 func TestEasingLimitsOnlyAVariableLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		variable := &Pool{Config: Config{Clients: 4}}
+		variable := &Pool{Clients: 4}
 		variable.Load = fullLoad(variable)
-		fixed := &Pool{Config: Config{Clients: 4, Rate: 2000}}
+		fixed := &Pool{Clients: 4, Rate: 2000}
 		fixed.Ease(0, 100)
 		end := variable.Ease(time.Second, 100)
 		require.Zero(t, variable.load().Rate, "no limit yet")

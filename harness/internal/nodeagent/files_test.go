@@ -63,7 +63,7 @@ func TestNothingLeadsOutOfTheDataDirectory(t *testing.T) {
 	n.run(node.Spec{}, "ln -s ../outside link; ln -s .. up; mkfifo pipe")
 	remote := remoteTree{t.Context(), n.next}
 	for _, name := range []string{"../outside", outside, "link", "up/outside"} {
-		c := Chunk{Entry: Entry{Name: name, Size: 4}, Data: []byte("lost")}
+		c := Chunk{Name: name, Size: 4, Data: []byte("lost")}
 		_, err := remote.read(c)
 		require.Error(t, err, name)
 		require.Error(t, remote.write(c), name)

@@ -76,7 +76,7 @@ func (l *Ledger) newAccount() *ledgerAccount {
 
 // open records a fault that is about to be injected.
 func (a *ledgerAccount) open(stream string, chosen fault.Fault) *activeFault {
-	f := &activeFault{Active: fault.Active{ID: a.ledger.newID(), Fault: chosen, Changing: true}, owner: a, stream: stream}
+	f := &activeFault{ID: a.ledger.newID(), Fault: chosen, Changing: true, owner: a, stream: stream}
 	a.ledger.mu.Lock()
 	defer a.ledger.mu.Unlock()
 	a.ledger.active = append(a.ledger.active, f)

@@ -134,7 +134,7 @@ func TestEveryPairOfOperationsCanMeet(t *testing.T) {
 func TestOverlapsContinueFromEarlierRuns(t *testing.T) {
 	c, tried := builtIn(), map[trap.Overlap]int{}
 	overlapOf := func(first, second string) trap.Overlap {
-		return trap.Overlap{Site: trap.Site{Operation: first, Point: "point"}, Then: second}
+		return trap.Overlap{Operation: first, Point: "point", Then: second}
 	}
 	for _, first := range operations {
 		for _, second := range operations {

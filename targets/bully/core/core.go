@@ -81,7 +81,7 @@ type Bully struct {
 
 // New returns a member that holds an election at its first tick. After a restart, remembered is its persistent state.
 func New(id string, members []string, remembered json.RawMessage) (*Bully, error) {
-	b := &Bully{id: id, memory: memory{State: map[string]string{}}, phase: follows, timer: Silence}
+	b := &Bully{id: id, State: map[string]string{}, phase: follows, timer: Silence}
 	for _, m := range members {
 		if m != id {
 			b.others = append(b.others, m)

@@ -285,7 +285,7 @@ func TestWrongConfigs(t *testing.T) {
 func TestNamesOfClients(t *testing.T) {
 	names := map[string]bool{}
 	for _, node := range []string{"n1", "n12"} {
-		b := &bridge{Config: Config{Node: node}, clients: clientSerials}
+		b := &bridge{Node: node, clients: clientSerials}
 		for range 100 {
 			name := b.newClient()
 			_, err := strconv.ParseInt(name[1:], 10, 32)

@@ -50,7 +50,7 @@ type function struct {
 }
 
 func (m *member) newShell(args []Value, env environment, exportsAll bool) *shell {
-	return &shell{member: m, state: state{vars: env, args: args, exportsAll: exportsAll}, functions: map[string]function{}}
+	return &shell{member: m, vars: env, args: args, exportsAll: exportsAll, functions: map[string]function{}}
 }
 
 func (s *shell) at(n syntax.Node) string {

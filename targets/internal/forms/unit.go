@@ -358,7 +358,7 @@ func (m *member) readSystemdEnvFile(env environment, file File) {
 			case !closed:
 				m.problem("%s: a quote is not closed", place)
 			case variableName.MatchString(name):
-				m.set(env, name, variable{Value: Value{Text: value, Place: place}})
+				m.set(env, name, variable{Text: value, Place: place})
 			case len(words) == 2 && words[0] == "export" && variableName.MatchString(words[1]):
 				m.omit(words[1], "systemd skips a line that begins with export")
 			default:

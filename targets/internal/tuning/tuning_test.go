@@ -10,7 +10,7 @@ import (
 )
 
 func TestChoose(t *testing.T) {
-	limits := []Limit{{programs.Limit{Name: "size"}, []int64{1, 2}}, {Limit: programs.Limit{Name: "manual"}}}
+	limits := []Limit{{programs.Limit{Name: "size"}, []int64{1, 2}}, {Name: "manual"}}
 	seen := map[int64]bool{}
 	for seed := range uint64(50) {
 		chosen := Choose(rand.New(rand.NewPCG(seed, 0)), limits)

@@ -22,11 +22,11 @@ func TestStoreApplies(t *testing.T) {
 		return out
 	}
 	require.Equal(t, outcome{Done: true}, do(command{Op: opPut, Key: "k", Value: "1"}))
-	require.Equal(t, outcome{Done: true, Value: text("1")}, do(command{Op: opPut, Key: "k", Value: "2"}))
-	require.Equal(t, outcome{Value: text("2")}, do(command{Op: opCAS, Key: "k", Old: "1", Value: "3"}))
-	require.Equal(t, outcome{Done: true, Value: text("2")}, do(command{Op: opCAS, Key: "k", Old: "2", Value: "3"}))
+	require.Equal(t, outcome{Done: true, Value: new("1")}, do(command{Op: opPut, Key: "k", Value: "2"}))
+	require.Equal(t, outcome{Value: new("2")}, do(command{Op: opCAS, Key: "k", Old: "1", Value: "3"}))
+	require.Equal(t, outcome{Done: true, Value: new("2")}, do(command{Op: opCAS, Key: "k", Old: "2", Value: "3"}))
 	require.Equal(t, outcome{}, do(command{Op: opCAS, Key: "absent", Old: "", Value: "3"}))
-	require.Equal(t, outcome{Done: true, Value: text("3")}, do(command{Op: opDelete, Key: "k"}))
+	require.Equal(t, outcome{Done: true, Value: new("3")}, do(command{Op: opDelete, Key: "k"}))
 	require.Equal(t, outcome{}, do(command{Op: opDelete, Key: "k"}))
 	require.Empty(t, s.Values)
 }

@@ -154,7 +154,7 @@ func overlaps(branch []mvcc.Op) int { return len(mvcc.Op{Txn: &mvcc.Txn{Then: br
 func (s *Source) defused(op mvcc.Op) mvcc.Op {
 	switch t := op.Txn; {
 	case overlaps(t.Then) > 0:
-		t.If = append(t.If, mvcc.Compare{Span: mvcc.Span{Key: s.Key()}, Field: mvcc.ByVersion, Is: "<"})
+		t.If = append(t.If, mvcc.Compare{Key: s.Key(), Field: mvcc.ByVersion, Is: "<"})
 	case overlaps(t.Else) > 0:
 		t.If = nil
 	}

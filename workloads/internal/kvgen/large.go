@@ -25,7 +25,7 @@ func (s *Source) AfterLarge(last mvcc.Op, revision int64) (next mvcc.Op, ok bool
 		return mvcc.Op{Txn: &mvcc.Txn{Then: []mvcc.Op{s.largePut(largeSize), beside}}}, true
 	case last.Txn != nil && len(last.Txn.If) == 0 && len(last.Txn.Then) > 0 && last.Txn.Then[0].Put != nil &&
 		last.Txn.Then[0].Put.Key == largeKey:
-		return mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: largeKey}, Prev: s.IntN(2) == 0}}, true
+		return mvcc.Op{Delete: &mvcc.Delete{Key: largeKey, Prev: s.IntN(2) == 0}}, true
 	case last.Delete != nil && last.Delete.Key == largeKey:
 		return mvcc.Op{Watch: &mvcc.Watch{Span: All(), From: max(1, revision-20), Prev: true, Fragment: true}}, true
 	}

@@ -1,6 +1,6 @@
 module act
 
-go 1.26.0
+go 1.27.0
 
 require github.com/nektos/act v0.2.89
 

@@ -1,3 +1,0 @@
-module racetier
-
-go 1.26.0
