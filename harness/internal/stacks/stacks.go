@@ -22,8 +22,8 @@ const (
 )
 
 var (
-	// goHeader leaves out how long the goroutine has waited, and its labels.
-	goHeader   = regexp.MustCompile(`^goroutine \d+ [^\[]*\[([^,\]]+?)(?:,.*| labels:.*)?\]:$`)
+	// goHeader leaves out how long the goroutine has waited, and its labels. From Go 1.27 on, those follow the bracket.
+	goHeader   = regexp.MustCompile(`^goroutine \d+ [^\[]*\[([^,\]]+?)(?:,.*| labels:.*)?\](?: \{.*\})?:$`)
 	goPosition = regexp.MustCompile(`^\t(.+:\d+)(?: |$)`)
 	javaHeader = regexp.MustCompile(`^\s+java\.lang\.Thread\.State: (.+)`)
 	javaFrame  = regexp.MustCompile(`^\tat ([^(]+)\((.*)\)$`)

@@ -88,3 +88,15 @@ func TestALongDumpKeepsTheStacksOfUnansweredCalls(t *testing.T) {
 	require.True(t, all[0].Unanswered)
 	require.False(t, all[1].Unanswered)
 }
+
+func TestLabelsAreNoPartOfTheState(t *testing.T) {
+	for _, header := range []string{
+		`goroutine 6 [chan send] {job: apply}:`,
+		`goroutine 6 [chan send, 2 minutes] {job: apply, peer: "[::1]:2380"}:`,
+		`goroutine 6 [chan send labels:{"peer": "[::1]:2380"}]:`,
+	} {
+		found := Parse([]byte(header + "\nmain.notify()\n\tmain.go:11 +0x1d\n"))
+		require.Len(t, found, 1, header)
+		require.Equal(t, "chan send", found[0].State, header)
+	}
+}
