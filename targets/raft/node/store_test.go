@@ -9,8 +9,6 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft/core"
 )
 
-func text(s string) *string { return &s }
-
 func TestStoreApplies(t *testing.T) {
 	s := newStore()
 	serial := uint64(0)
