@@ -55,7 +55,7 @@ var (
 		`/(logrus|zerolog|go-hclog|klog|glog)[./]|(?i:logger\)?\.(log|output)f?$|\.(panic|fatal|assert|must)(f|ln)?$)`)
 	// goNoise matches the parts of a function's name that change between versions: the major version of a module, type
 	// arguments, and the numbers of closures.
-	goNoise = regexp.MustCompile(`/v\d+\b|\[.*\]|(\.(func|gowrap|deferwrap)?\d+|-range\d+|-fm)+$|[(*)]`)
+	goNoise = regexp.MustCompile(`/v\d+\b|\[\.\.\.\]|\[.*\]|(\.(func|gowrap|deferwrap)?\d+|-range\d+|-fm)+$|[(*)]`)
 )
 
 // parseGo reads the first goroutine of the runtime's report.

@@ -27,7 +27,7 @@ example.com/raft/v3.(*DefaultLogger).Panicf(0x0?, {0x1, 0x2})
 example.com/raft/v3.(*raftLog).commitTo(0xc000, 0xd6)
 	example.com/raft/v3/log.go:324 +0xf3
 {"level":"info","msg":"another goroutine logs (at once)"}
-example.com/db/v3/index.(*Tree[...]).get(0xc000)
+example.com/db/v3/index.(*Tree[...]).get[...](0xc000)
 	example.com/db/v3/index/tree.go:10 +0x1
 example.com/db/v3/index.(*Tree[...]).get(0xc000)
 	example.com/db/v3/index/tree.go:12 +0x1
