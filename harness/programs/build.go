@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 
 	"golang.org/x/mod/modfile"
 
@@ -47,6 +48,8 @@ type build struct {
 	tree          *snapshot // nil for a release
 	goChoice      *goChoice
 	notes         string
+
+	needsLegacyHTTP2 bool // it has failed to compile without [legacyHTTP2]
 
 	// The other fields belong to one attempt.
 	dir      string // of the temporary module
@@ -88,6 +91,10 @@ func (b *build) run(ctx context.Context, parent string) (err error) {
 	}
 }
 
+// legacyHTTP2 is the build tag with which x/net/http2 keeps its own implementation, as before Go 1.27. Without it, some
+// versions of that package do not compile.
+const legacyHTTP2 = "http2legacy"
+
 // A compileError is a failure of "go build", after the go command has found all packages.
 type compileError struct{ error }
 
@@ -102,6 +109,11 @@ func (b *build) prepareRetry(failure error) error {
 	}
 	compiling := errors.As(failure, new(compileError))
 	if compiling && b.dropLimitNamedIn(failure) {
+		return nil
+	}
+	if compiling && !b.needsLegacyHTTP2 && strings.Contains(failure.Error(), "undefined: http2.") {
+		b.needsLegacyHTTP2 = true
+		b.note("%s is built with the tag %s, because its version of x/net needs that", b.Name, legacyHTTP2)
 		return nil
 	}
 
@@ -191,10 +203,9 @@ func (b *build) toolchain(ctx context.Context) (toolchain, error) {
 // compile runs "go build".
 func (b *build) compile(ctx context.Context, t toolchain) (err error) {
 	args := []string{"-mod=mod", b.Package}
-	if b.tree == nil && version.Compare(b.goChoice.needed, "go1.27") < 0 {
-		// From Go 1.27 on, x/net/http2 calls the standard library's HTTP/2, and some of its versions do not compile. This
-		// tag keeps the implementation that the server was released with.
-		t.tags = append(slices.Clip(t.tags), "http2legacy")
+	oldRelease := b.tree == nil && version.Compare(b.goChoice.needed, "go1.27") < 0
+	if oldRelease || b.needsLegacyHTTP2 {
+		t.tags = append(slices.Clip(t.tags), legacyHTTP2)
 	}
 	if b.Clock {
 		if t, err = t.allowingOverlays(); err != nil {

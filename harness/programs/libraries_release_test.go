@@ -48,3 +48,20 @@ func TestInstrumentedLibrariesPassTheirTests(t *testing.T) {
 		})
 	}
 }
+
+// From Go 1.27 on, this version of x/net lacks a constant that gRPC uses, unless it is built with a tag.
+func TestACheckoutWithAnOldHTTP2(t *testing.T) {
+	tree := treeOf(t, map[string]string{
+		"go.mod":  "module example.test/kv\ngo 1.25.0\nrequire golang.org/x/net v0.54.0\n",
+		"main.go": "package main\nimport \"golang.org/x/net/http2\"\nfunc main() { println(http2.TrailerPrefix) }",
+	})
+	tidy := exec.CommandContext(t.Context(), "go", "get", ".")
+	tidy.Dir = tree
+	outputOf(t, tidy)
+
+	var said strings.Builder
+	r := Recipe{Name: "kv", Local: true, Checkout: &Checkout{Dir: tree}}
+	_, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), &said)
+	require.NoError(t, err)
+	require.Contains(t, said.String(), "kv is built with the tag http2legacy")
+}
