@@ -24,7 +24,13 @@ func configuredEndpoints() (first, fallback []endpoint, err error) {
 	if err := disableReaper(); err != nil {
 		return nil, nil, err
 	}
-	config := testcontainers.ReadConfig().Config
+	settings, err := caught(func() (testcontainers.TestcontainersConfig, error) {
+		return testcontainers.ReadConfig(), nil
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("testcontainers: %w", err)
+	}
+	config := settings.Config
 	if config.TestcontainersHost != "" {
 		first = []endpoint{{config.TestcontainersHost, "tc.host in ~/.testcontainers.properties"}}
 	}
@@ -102,7 +108,7 @@ func (imagesPresent) ImageInspect(
 	return client.ImageInspectResult{Config: &dockerspec.DockerOCIImageConfig{}}, nil
 }
 
-// caught turns a panic into an error: testcontainers panics if it cannot reach an engine.
+// caught turns a panic into an error: testcontainers panics if it cannot reach an engine, or at a bad setting.
 func caught[T any](do func() (T, error)) (made T, err error) {
 	defer func() {
 		if p := recover(); p != nil {
