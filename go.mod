@@ -37,7 +37,7 @@ require (
 	github.com/spf13/pflag v1.1.0
 	github.com/stretchr/testify v1.12.1
 	github.com/testcontainers/testcontainers-go v0.45.0
-	github.com/theory/jsonpath v0.13.1 // later ones take ^ and $ literally, which would change users' target files
+	github.com/theory/jsonpath v0.12.3 // later ones change the meaning of users' conditions, such as ^ and $ in search
 	github.com/vishvananda/netlink v1.3.1
 	github.com/vishvananda/netns v0.0.5
 	go.etcd.io/bbolt v1.5.1

@@ -16,7 +16,7 @@ require (
 	github.com/klauspost/compress v1.21.1 // indirect
 	github.com/mdlayher/netlink v1.11.2 // indirect
 	github.com/mdlayher/socket v0.8.0 // indirect
-	github.com/theory/jsonpath v0.20.0 // indirect
+	github.com/theory/jsonpath v0.12.3 // indirect
 	github.com/vishvananda/netlink v1.3.1 // indirect
 	github.com/vishvananda/netns v0.0.5 // indirect
 	go.yaml.in/yaml/v3 v3.0.6 // indirect
