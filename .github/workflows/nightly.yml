@@ -143,7 +143,7 @@ jobs:
       matrix:
         target: [etcd, consul, raft]
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     permissions:
       actions: read # to find the memory if the cache fails
       contents: read
@@ -155,7 +155,7 @@ jobs:
       - uses: ./.github/actions/suite
         with:
           search: ${{ matrix.target }}
-          flags: --time-budget 2h
+          flags: --time-budget 3h
           name: search
           memory: true
           issues: true
