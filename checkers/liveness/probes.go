@@ -41,10 +41,14 @@ func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (sta
 // mayLackQuorum reports whether the members of a probe may have needed others. They did not if they kept committing.
 func (j *stallJudge) mayLackQuorum(p history.Said[history.Probe], during interval) bool {
 	someOut := len(p.What.Members) < len(j.notes.MembersAt(p.At))
-	committed := slices.ContainsFunc(p.What.Members, func(node string) bool {
+	return someOut && !j.keptAcknowledging(p.What.Members, during)
+}
+
+// keptAcknowledging reports whether one of some members answered calls that need a quorum for most of an interval.
+func (j *stallJudge) keptAcknowledging(members []string, during interval) bool {
+	return slices.ContainsFunc(members, func(node string) bool {
 		return j.writes().KeptAnswering(node, during.from, during.to)
 	})
-	return someOut && !committed
 }
 
 // covers reports whether some members had to serve throughout an interval.

@@ -339,12 +339,44 @@ func TestUnfinishedWork(t *testing.T) {
 		"an election after":   {behind, elected(33), checking.Invalid, "did not catch up"},
 		"during a fault":      {behind, faultFor(0, history.Impact{Disk: []string{"n2"}}), checking.Unknown, "free of faults"},
 		"the member starves":  {behind, []history.Event{waits("n2", 1), waits("n1", 0)}, checking.Unknown, "n2 was starved"},
-		"the leader starves":  {behind, []history.Event{waits("n2", 0), waits("n1", 1)}, checking.Unknown, "n1 was starved"},
 		"a bystander starves": {behind, []history.Event{waits("n2", 0), waits("n1", 0), waits("n3", 1)}, checking.Invalid, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			always := func(string, string, int) bool { return true }
 			requireVerdict(t, stuckRun{answers: always, more: append(tt.more, tt.probe)}.check(t), tt.verdict, tt.detail)
+		})
+	}
+}
+
+// The threads of a busy leader wait for a CPU most of the time. It has still run if the cluster kept committing.
+func TestUnfinishedWorkOfABusyLeader(t *testing.T) {
+	behind := note(32, history.FProbe, "", history.Probe{
+		Members: checktest.NodesUnderTest, Took: 12 * time.Second,
+		Unfinished: &history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: 10 * time.Second},
+	})
+	for name, tt := range map[string]struct {
+		// answers applies while the probe waits.
+		answers func(node, f string, second int) bool
+		verdict checking.Verdict
+		detail  string
+	}{
+		"it commits": {func(string, string, int) bool { return true }, checking.Invalid, "n2 did not catch up"},
+		"it commits what others forward": {
+			func(node, _ string, _ int) bool { return node == "n3" }, checking.Invalid, "n2 did not catch up",
+		},
+		"it commits half of the time": {
+			func(_, _ string, second int) bool { return second%2 == 0 }, checking.Unknown, "n1 was starved",
+		},
+		"it only reads": {func(_, f string, _ int) bool { return f == "read" }, checking.Unknown, "n1 was starved"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := stuckRun{
+				answers: func(node, f string, second int) bool {
+					return second < 22 || second >= 32 || tt.answers(node, f, second)
+				},
+				more: []history.Event{waits("n1", 1), waits("n2", 0), waits("n3", 0), behind},
+			}
+			requireVerdict(t, run.check(t), tt.verdict, tt.detail)
 		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
@@ -48,8 +49,11 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 			s.doubt = stillAdvancing
 			s.catchingUp = true
 		default:
-			// A member that forwards calls or answers stale reads may still lack the CPU time to catch up.
-			s.doubt = j.doubt(s.nodes, during, nil)
+			// Each write passes through the leader, whichever member answers it. A follower that forwards calls or answers
+			// stale reads may still lack the CPU time to catch up.
+			s.doubt = j.doubt(s.nodes, during, func(node string, _, _ time.Duration) bool {
+				return node == u.Leader && j.keptAcknowledging(p.What.Members, during)
+			})
 		}
 		stalls = append(stalls, s)
 	}
