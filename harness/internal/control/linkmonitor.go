@@ -24,6 +24,11 @@ type linkCounter struct {
 	read    func(node.Traffic) uint64
 }
 
+// countsAtDelivery reports whether the counter rises only when a packet leaves the link, after all other impairments.
+func (c linkCounter) countsAtDelivery() bool {
+	return c.read(node.Traffic{Overtaken: 1, Duplicated: 1, Corrupted: 1}) > 0
+}
+
 var droppedBytes = linkCounter{"dropped_bytes", "nothing was lost", func(t node.Traffic) uint64 { return t.Dropped }}
 
 // withheldBytes includes dropped bytes, because a held link drops what it cannot hold, and another fault may cut it.
@@ -65,8 +70,13 @@ type linkMonitor struct {
 func (m linkMonitor) await(
 	ctx context.Context, ev *evidence, c linkCounter, links []node.Link, before map[node.Link]node.Traffic,
 ) (now map[node.Link]node.Traffic, err error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	timeout := probeTimeout
+	if c.countsAtDelivery() {
+		timeout += m.links.longestTransit(links)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	prober, probes := m.nodes.Fleet.(node.Prober)
 	pending, began := links, time.Now()
 	active, idle := m.splitBySender(links)
@@ -110,7 +120,7 @@ func (m linkMonitor) await(
 	case len(active) == 0:
 		return nil, noSender()
 	}
-	return now, fmt.Errorf("%s on %v within %v", c.missing, active, probeTimeout)
+	return now, fmt.Errorf("%s on %v within %v", c.missing, active, timeout)
 }
 
 // connectionCounter is a counter that shows the impairment of one connection.

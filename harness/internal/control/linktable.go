@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -77,6 +78,19 @@ func (t *linkTable) combined(l node.Link) node.Impairment {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return combine(t.impairments[l])
+}
+
+// longestTransit returns how long the impairments of some links can keep a packet on its way.
+func (t *linkTable) longestTransit(links []node.Link) (longest time.Duration) {
+	for _, l := range links {
+		i := t.combined(l)
+		transit := i.Delay + i.Jitter
+		if i.Rate > 0 {
+			transit += node.MaxQueueDelay
+		}
+		longest = max(longest, transit)
+	}
+	return longest
 }
 
 // isCut reports whether any fault drops or holds all traffic on a link.
