@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -47,6 +48,9 @@ var diskError = newFamily(Family{
 	}, failDisks)},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant = random.Or(r, variant, diskErrorVariants)
+	if slices.Contains(v.Avoid, target.FollowerDiskErrors) {
+		sel = selector.Leader
+	}
 	if slices.Contains(singleErrors, variant) && !slices.Contains(v.Can, capability.ReadOnlyAfterError) {
 		sel = random.Or(r, sel, singleNode)
 		hit := running(r, v, sel)

@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -36,6 +37,19 @@ func TestDiskErrors(t *testing.T) {
 	for _, with := range []string{`{}`, `{"error":"smoke"}`, `{"error":"sync","for":"-1s"}`, `{"error":"sync","for":"1m"}`} {
 		_, err := impact(fault.Action{Kind: "fail-disk", Nodes: []string{"n1"}, With: []byte(with)})
 		require.Error(t, err, with)
+	}
+}
+
+func TestDiskErrorsOfFollowersCanBeAvoided(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Avoid: []string{target.FollowerDiskErrors}}
+	for _, variant := range allDiskErrors {
+		for _, sel := range []string{"", selector.All, "n3"} {
+			v.Leaders = []string{"n2"}
+			require.Equal(t, v.Leaders, diskError.New(variant, sel).Next(r, v).Nodes)
+			v.Leaders = nil
+			require.Nil(t, diskError.New(variant, sel).Next(r, v))
+		}
 	}
 }
 

@@ -43,8 +43,8 @@ func findingsSections(t *testing.T) map[string]string {
 
 // Every row of the table has a known bug, and a run of each reproducer in its section would name that bug.
 func TestDocumentedBugsAreKnown(t *testing.T) {
-	// raft#612 makes a run unknown, so there is no violation to name. The other targets list no bugs.
-	withoutID := []string{"hashicorpraft612", "zookeeper-380", "patroni-302", "mariadb-101119-with-galera-26423"}
+	// These targets list no bugs.
+	withoutID := []string{"zookeeper-380", "patroni-302", "mariadb-101119-with-galera-26423"}
 	ids := findingsTable(t)
 	sections := findingsSections(t)
 	a := app{Catalogue: Default()}

@@ -40,6 +40,11 @@ func askedTwice(l *Ledger) {
 	transferAt(3 * s)(l)
 }
 
+// diskFails is a single disk error at 10 s.
+func diskFails(node string) event {
+	return faultAt(10*s, 11*s, history.Impact{Disk: []string{node}, Erring: []string{node}})
+}
+
 // losesNames is a power failure at 10 s.
 func losesNames(node string, count int, paths ...string) event {
 	return func(l *Ledger) {
@@ -181,6 +186,12 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			needs(transferAt(8*s-1), transferAt(8*s), handsOver(s), away("n2", 9*s), succeeds("n1", 2, 8*s)),
 			needs(away("n2", 3*s), away("n2", 3*s-1), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
 			needs(away("n2", 4*s), away("n1", 4*s), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
+		},
+		declared("follower-disk-error"): {
+			begins(10*s, succeeds("n2", 2, 8*s), diskFails("n1")),
+			ends(12*s, succeeds("n2", 2, 8*s), succeeds("n3", 3, 12*s), diskFails("n1")),
+			needs(diskFails("n1"), diskFails("n3"), succeeds("n2", 2, 8*s)),
+			needs(succeeds("n2", 2, 8*s), succeeds("n1", 2, 8*s), diskFails("n1")),
 		},
 		declared("removed-member"): {
 			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),

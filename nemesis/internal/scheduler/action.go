@@ -153,7 +153,7 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		}
 		return inject(family, "")
 	case oneError:
-		if family, variant, ok := c.chooseError(r, v); ok {
+		if family, variant, ok := c.chooseError(r, v, nodes); ok {
 			return inject(family, variant)
 		}
 		return nil

@@ -2,10 +2,13 @@ package scheduler
 
 import (
 	"math/rand/v2"
+	"slices"
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
+	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
 // singleErrors returns the families and variants of the errors that [oneError] can inject.
@@ -21,9 +24,13 @@ func (c Catalogue) singleErrors(v fault.View) (errors [][2]string) {
 	return errors
 }
 
-// chooseError returns one of them, if there is any.
-func (c Catalogue) chooseError(r *rand.Rand, v fault.View) (family, variant string, ok bool) {
+// chooseError returns one of them for some nodes, if there is any.
+func (c Catalogue) chooseError(r *rand.Rand, v fault.View, nodes []string) (family, variant string, ok bool) {
 	errors := c.singleErrors(v)
+	hitsFollower := len(selector.Without(nodes, v.Leaders)) > 0
+	if hitsFollower && slices.Contains(v.Avoid, target.FollowerDiskErrors) {
+		errors = slices.DeleteFunc(errors, func(e [2]string) bool { return e[0] == "disk-error" })
+	}
 	if len(errors) == 0 {
 		return "", "", false
 	}

@@ -56,6 +56,27 @@ func TestRepeatedTransfersCanBeAvoided(t *testing.T) {
 	require.Equal(t, []int{1}, requests(target.RepeatedTransfers))
 }
 
+func TestDiskErrorsOfFollowersCanBeAvoided(t *testing.T) {
+	// hit returns the nodes whose disk some play has failed.
+	hit := func(play scenario, avoid ...string) (nodes []string) {
+		v := searchView(3)
+		v.Avoid = avoid
+		for seed := range uint64(40) {
+			for _, f := range performInSearch(t, play, seed, v) {
+				if f.Family == "disk-error" {
+					nodes = append(nodes, f.Nodes...)
+				}
+			}
+		}
+		slices.Sort(nodes)
+		return slices.Compact(nodes)
+	}
+	require.Equal(t, []string{"n2", "n3"}, hit(singleError))
+	require.Empty(t, hit(singleError, target.FollowerDiskErrors), "a mishap must not fail the leader's disk instead")
+	require.Equal(t, []string{"n1", "n2", "n3"}, hit(errorsAmidOperations))
+	require.Equal(t, []string{"n1"}, hit(errorsAmidOperations, target.FollowerDiskErrors))
+}
+
 func TestADefaultRunProbesAfterEachMishap(t *testing.T) {
 	_, probes := performProbing(t, keptLeader(builtIn(), promising(3)), 1, promising(3), false)
 	require.GreaterOrEqual(t, len(probes), 4)

@@ -42,7 +42,14 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Symptom: "recovery/no-recovery", Signatures: []string{"recovery/no-recovery/after-repeated-transfers"},
 	},
 	{
-		Ref: "hashicorp/raft#697", About: "a deposed leader installs the same snapshot again and again",
+		Ref: "hashicorp/raft#612", About: "a leader sends no more entries to a follower that had a disk error",
+		Link:    "docs/project/findings.md#a-follower-gets-no-entries-after-a-disk-error",
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
+		Trigger: target.FollowerDiskErrors, When: precondition.FollowerDiskError,
+		Signatures: []string{"recovery/no-recovery/member-behind"},
+	},
+	{
+		Ref: SnapshotLoop, About: "a deposed leader installs the same snapshot again and again",
 		Link:    "docs/project/findings.md#a-deposed-leader-installs-the-same-snapshot-again-and-again",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, MinNodes: 2, Signatures: CannotAppend,
 	},
@@ -60,6 +67,9 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 var CannotAppend = []string{
 	"recovery/no-recovery", "recovery/no-recovery/member-behind", "recovery/no-recovery/majority-cannot-write",
 }
+
+// SnapshotLoop names the bug that has those signatures, and no precondition.
+const SnapshotLoop = "hashicorp/raft#697"
 
 // LateConfirmation names the bug of VerifyLeader, which was first seen in Consul.
 const LateConfirmation = "consul/late-confirmation"
