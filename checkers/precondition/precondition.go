@@ -48,17 +48,6 @@ var RepeatedTransfers = excuse.DeclarePrecondition(excuse.RepeatedTransfers, exc
 	Why:      "In hashicorp/raft, the second transfer can stay in progress for ever, and the leader then refuses writes.",
 })
 
-// FollowerDiskError requires that a disk call of the node has failed while it followed the current leader.
-var FollowerDiskError = excuse.DeclarePrecondition(excuse.FollowerDiskErrors, excuse.Rule{
-	Name:     "follower-disk-error",
-	Checkers: []string{"recovery"},
-	Event:    "a single disk call of a follower fails",
-	Anomaly:  "an outage (variant member-behind)",
-	Node:     "that node",
-	Period:   "until the next election",
-	Why:      "The follower refuses an append, and a leader of hashicorp/raft may then never send it another.",
-})
-
 // All returns every precondition.
 func All() (all []history.Precondition) {
 	for _, r := range excuse.Table {

@@ -29,7 +29,14 @@ const lastSeen = "v1.22.7"
 
 // upstreamBugs are the known bugs of Consul's releases that sunder can observe. If one has no upstream issue, Ref
 // names it in docs/project/findings.md. That page also has the measurements from which the bounds follow.
-var upstreamBugs = slices.Concat(raftBugs(), []target.UpstreamBug{
+var upstreamBugs = slices.Concat([]target.UpstreamBug{
+	{
+		// A summary names only the first bug with a signature, so the bug of the default log store precedes raft#697.
+		Ref: "consul/sealed-segment", About: "a server that crashes at the end of a log segment cannot append",
+		Link:  "docs/project/findings.md#a-crash-at-the-end-of-a-log-segment-stops-a-server",
+		Since: "v1.15.0", LastSeen: lastSeen, Signatures: libraries.CannotAppend,
+	},
+}, libraries.HashicorpRaftBugs, []target.UpstreamBug{
 	{
 		Ref: "consul/parent-tombstone", About: "a blocking query on a prefix does not wake when a shorter one is deleted",
 		LastSeen: lastSeen, Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
@@ -73,15 +80,3 @@ var upstreamBugs = slices.Concat(raftBugs(), []target.UpstreamBug{
 		Signatures: []string{"recovery/no-recovery/member-behind", "recovery/no-recovery/member-hangs"},
 	},
 })
-
-// raftBugs returns the bugs of hashicorp/raft and of Consul's default log store. A summary names only the first bug that
-// fits a finding. So the log store's bug follows raft#612, which needs evidence, and precedes the rarer raft#697.
-func raftBugs() []target.UpstreamBug {
-	bugs := slices.Clone(libraries.HashicorpRaftBugs)
-	at := slices.IndexFunc(bugs, func(b target.UpstreamBug) bool { return b.Ref == libraries.SnapshotLoop })
-	return slices.Insert(bugs, at, target.UpstreamBug{
-		Ref: "consul/sealed-segment", About: "a server that crashes at the end of a log segment cannot append",
-		Link:  "docs/project/findings.md#a-crash-at-the-end-of-a-log-segment-stops-a-server",
-		Since: "v1.15.0", LastSeen: lastSeen, Signatures: libraries.CannotAppend,
-	})
-}

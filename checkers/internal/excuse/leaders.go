@@ -197,21 +197,6 @@ func (l *Ledger) hinderedTransfers(r reign) (n int) {
 	return n
 }
 
-// FollowerDiskErrors returns, for each follower that got a single disk error, the rest of its leader's reign.
-func FollowerDiskErrors(l *Ledger) (all []Window) {
-	for _, r := range l.leaders() {
-		for _, f := range l.notes.Faults {
-			inReign := r.won <= f.InForce && f.InForce < r.replaced
-			for _, node := range f.Took.Erring {
-				if f.Confirmed && inReign && node != r.node {
-					all = append(all, Window{Node: node, From: f.InForce, To: r.replaced})
-				}
-			}
-		}
-	}
-	return all
-}
-
 func newLeaders(l *Ledger) (all []Window) {
 	for _, r := range l.leaders() {
 		all = append(all, Window{From: r.won, To: r.won})

@@ -40,9 +40,18 @@ func askedTwice(l *Ledger) {
 	transferAt(3 * s)(l)
 }
 
-// diskFails is a single disk error at 10 s.
-func diskFails(node string) event {
-	return faultAt(10*s, 11*s, history.Impact{Disk: []string{node}, Erring: []string{node}})
+// dumped is a stack dump at 12 s, with the goroutines that append to pipelines, run them, and read their answers.
+func dumped(node string, senders, pipelines, readers int) event {
+	in := func(count int, function string) history.Stack {
+		return history.Stack{Count: count, Frames: []history.Frame{{Func: "github.com/hashicorp/raft." + function}}}
+	}
+	return func(l *Ledger) {
+		said(&l.notes.Hangs, node, 12*s, history.Hang{Stacks: []history.Stack{
+			in(senders, "(*netPipeline).AppendEntries"),
+			in(pipelines, "(*netPipeline).decodeResponses"),
+			in(readers, "(*Raft).pipelineDecode"),
+		}})
+	}
 }
 
 // losesNames is a power failure at 10 s.
@@ -187,11 +196,11 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			needs(away("n2", 3*s), away("n2", 3*s-1), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
 			needs(away("n2", 4*s), away("n1", 4*s), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
 		},
-		declared("follower-disk-error"): {
-			begins(10*s, succeeds("n2", 2, 8*s), diskFails("n1")),
-			ends(12*s, succeeds("n2", 2, 8*s), succeeds("n3", 3, 12*s), diskFails("n1")),
-			needs(diskFails("n1"), diskFails("n3"), succeeds("n2", 2, 8*s)),
-			needs(succeeds("n2", 2, 8*s), succeeds("n1", 2, 8*s), diskFails("n1")),
+		declared("blocked-pipeline"): {
+			ends(12*s, won("n2", 2, s), dumped("n2", 1, 2, 1)),
+			needs(dumped("n2", 1, 2, 1), dumped("n2", 1, 2, 2), won("n2", 2, s)),
+			needs(dumped("n2", 1, 2, 1), dumped("n2", 0, 2, 1), won("n2", 2, s)),
+			needs(dumped("n2", 1, 2, 1), dumped("n1", 1, 2, 1), won("n2", 2, s)),
 		},
 		declared("removed-member"): {
 			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),

@@ -1,7 +1,7 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
 about: A follower refuses a pipelined append after a disk error, and its leader never sends it another entry.
-finding: recovery/no-recovery/member-behind
+finding: recovery/no-recovery/blocked-pipeline
 target: consul@v1.22.7
 workload: register
 flags:

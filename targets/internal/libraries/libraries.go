@@ -45,11 +45,11 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Ref: "hashicorp/raft#612", About: "a leader sends no more entries to a follower that had a disk error",
 		Link:    "docs/project/findings.md#a-follower-gets-no-entries-after-a-disk-error",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.FollowerDiskErrors, When: precondition.FollowerDiskError,
-		Signatures: []string{"recovery/no-recovery/member-behind"},
+		Trigger: target.FollowerDiskErrors, When: precondition.BlockedPipeline,
+		Symptom: "recovery/no-recovery/member-behind", Signatures: []string{"recovery/no-recovery/blocked-pipeline"},
 	},
 	{
-		Ref: SnapshotLoop, About: "a deposed leader installs the same snapshot again and again",
+		Ref: "hashicorp/raft#697", About: "a deposed leader installs the same snapshot again and again",
 		Link:    "docs/project/findings.md#a-deposed-leader-installs-the-same-snapshot-again-and-again",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, MinNodes: 2, Signatures: CannotAppend,
 	},
@@ -67,9 +67,6 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 var CannotAppend = []string{
 	"recovery/no-recovery", "recovery/no-recovery/member-behind", "recovery/no-recovery/majority-cannot-write",
 }
-
-// SnapshotLoop names the bug that has those signatures, and no precondition.
-const SnapshotLoop = "hashicorp/raft#697"
 
 // LateConfirmation names the bug of VerifyLeader, which was first seen in Consul.
 const LateConfirmation = "consul/late-confirmation"
