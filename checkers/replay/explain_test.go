@@ -86,6 +86,8 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 		{name: "not found, and its key stays", calls: leased(refusal(attach, history.NoLease, 8*s), put("b", "1", 3, 9*s)),
 			want: "wrong-lease-state 0s 8s; still existed"},
 		{name: "an absurd revision", calls: []Call{accepted(grant, 1<<50, 0)}, want: "revision-unexplained 0s"},
+		{name: "a revocation deletes a key that has left its lease", want: `revision-unexplained 4s; n1 answered "revoke lease 1"`,
+			calls: leased(put("a", "2", 3, 2*s), accepted(revoke, 4, 4*s))},
 		{name: "no key", calls: written(refusal(keep, history.NoKey, 2*s)), want: "refused-no-key 0s 2s"},
 		{name: "no key after a change that no answer shows", calls: written(
 			indeterminate(mvcc.Op{Delete: &mvcc.Delete{Span: mvcc.Span{Key: "a"}}}, s), refusal(keep, history.NoKey, 2*s))},

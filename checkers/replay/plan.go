@@ -178,11 +178,17 @@ func (w *world) apply(c *call) (why string, wrote bool) {
 func (p *plan) unexplainedRevision(at int64) *Finding {
 	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nothing explains revision %d: no change requested by "+
 		"then, and no expired lease, can have created it", at)}
-	for _, c := range p.calls {
-		if c.ordered() && c.Revision >= at {
-			f.Calls = proof(c)
-			break
-		}
+	// A revocation does not say whether it deleted keys, so it is the likeliest maker among the calls of that revision.
+	revoked := slices.IndexFunc(p.calls, func(c call) bool { return c.ordered() && c.Op.Revoke != nil && c.Revision == at })
+	reached := slices.IndexFunc(p.calls, func(c call) bool { return c.ordered() && c.Revision >= at })
+	switch {
+	case revoked >= 0:
+		c := p.calls[revoked]
+		f.Calls = proof(c)
+		f.Why += fmt.Sprintf("; %s answered \"%s\" with that revision, so it may have deleted a key that did not have "+
+			"that lease", c.Node, c.Op)
+	case reached >= 0:
+		f.Calls = proof(p.calls[reached])
 	}
 	for _, kv := range p.hints[at] {
 		f.Why += fmt.Sprintf("; since then, %s", kv)
