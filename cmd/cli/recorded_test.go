@@ -38,6 +38,7 @@ func TestRecordedRuns(t *testing.T) {
 		"etcd-kv-valid":         {child.Valid, nil, "✓ VALID"},
 		"etcd-serializable":     {child.Invalid, []string{"linear"}, impossible},
 		"consul-stale":          {child.Invalid, []string{"linear"}, impossible},
+		"consul-raft-612":       {child.Invalid, []string{"recovery"}, "matches hashicorp/raft#612"},
 		"zookeeper-local":       {child.Invalid, []string{"linear"}, impossible},
 		"nats-power":            {child.Invalid, []string{"linear"}, impossible},
 		"redis-lock":            {child.Invalid, []string{"leader:single", "mutex"}, `class="tenure overlap"`},
