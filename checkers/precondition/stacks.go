@@ -9,11 +9,12 @@ import (
 var BlockedPipeline = excuse.DeclarePrecondition(blockedPipelines, excuse.Rule{
 	Name:     "blocked-pipeline",
 	Checkers: []string{"recovery"},
-	Event:    "the leader's stack dump shows that it waits to append to a pipeline, and that a pipeline has lost its reader",
-	Anomaly:  "a member does not catch up (variant blocked-pipeline)",
-	Node:     "any",
-	Period:   "until the dump",
-	Why:      "hashicorp/raft stops reading a follower's answers after a refusal, and then blocks on a later append.",
+	Event: "the leader's stack dump shows that it waits to append to a pipeline, " +
+		"and that a pipeline has lost its reader",
+	Anomaly: "a member does not catch up (variant blocked-pipeline)",
+	Node:    "any",
+	Period:  "until the dump",
+	Why:     "hashicorp/raft stops reading a follower's answers after a refusal, and then blocks on a later append.",
 })
 
 func blockedPipelines(l *excuse.Ledger) (all []excuse.Window) {

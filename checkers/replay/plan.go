@@ -179,7 +179,9 @@ func (p *plan) unexplainedRevision(at int64) *Finding {
 	f := &Finding{Variant: revisionUnexplained, Why: fmt.Sprintf("nothing explains revision %d: no change requested by "+
 		"then, and no expired lease, can have created it", at)}
 	// A revocation does not say whether it deleted keys, so it is the likeliest maker among the calls of that revision.
-	revoked := slices.IndexFunc(p.calls, func(c call) bool { return c.ordered() && c.Op.Revoke != nil && c.Revision == at })
+	revoked := slices.IndexFunc(p.calls, func(c call) bool {
+		return c.ordered() && c.Op.Revoke != nil && c.Revision == at
+	})
 	reached := slices.IndexFunc(p.calls, func(c call) bool { return c.ordered() && c.Revision >= at })
 	switch {
 	case revoked >= 0:
