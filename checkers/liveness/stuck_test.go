@@ -381,6 +381,48 @@ func TestUnfinishedWorkOfABusyLeader(t *testing.T) {
 	}
 }
 
+// A leader may have enough CPU time for some writes, but not for a snapshot.
+func TestUnfinishedWorkDuringASnapshot(t *testing.T) {
+	told := func(second int, node, what string) history.Event {
+		return note(second, history.FTold, node, history.Told{What: what})
+	}
+	sends := func(second int, node string) history.Event { return told(second, node, history.ToldSendsSnapshot) }
+	installs := func(second int, node string) history.Event { return told(second, node, history.ToldInstalledSnapshot) }
+	behind := history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: 10 * time.Second}
+	expiry := history.Unfinished{Work: history.ExpiryWork, Leader: "n1", For: 10 * time.Second}
+
+	for name, tt := range map[string]struct {
+		work       history.Unfinished
+		leaderWait float64
+		steps      []history.Event
+		verdict    checking.Verdict
+	}{
+		"sent before the wait":      {behind, 1, []history.Event{sends(20, "n1")}, checking.Unknown},
+		"sent during the wait":      {behind, 1, []history.Event{sends(25, "n1")}, checking.Unknown},
+		"installed during it":       {behind, 1, []history.Event{sends(20, "n1"), installs(31, "n2")}, checking.Unknown},
+		"installed by another":      {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n3")}, checking.Unknown},
+		"installed before it":       {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n2")}, checking.Invalid},
+		"sent after it":             {behind, 1, []history.Event{sends(33, "n1")}, checking.Invalid},
+		"sent by a former leader":   {behind, 1, []history.Event{sends(20, "n3")}, checking.Invalid},
+		"the leader has CPU time":   {behind, 0, []history.Event{sends(25, "n1")}, checking.Invalid},
+		"a lease needs no transfer": {expiry, 1, []history.Event{sends(25, "n1")}, checking.Invalid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			probe := history.Probe{Members: checktest.NodesUnderTest, Took: 12 * time.Second, Unfinished: &tt.work}
+			run := stuckRun{
+				answers: func(string, string, int) bool { return true },
+				more: append(tt.steps,
+					waits("n1", tt.leaderWait), waits("n2", 0), waits("n3", 0), note(32, history.FProbe, "", probe)),
+			}
+			detail := "although n1 led a healthy majority"
+			if tt.verdict == checking.Unknown {
+				detail = "n1 was starved"
+			}
+			requireVerdict(t, run.check(t), tt.verdict, detail)
+		})
+	}
+}
+
 func TestASilentMemberIsAlwaysNamed(t *testing.T) {
 	blocked := note(62, history.FHang, "n2", history.Hang{Stacks: []history.Stack{
 		{Count: 1612, State: "sync.Mutex.Lock", Blocked: true, Frames: []history.Frame{{Func: "main.apply", At: "store.go:7"}}},

@@ -49,15 +49,30 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 			s.doubt = stillAdvancing
 			s.catchingUp = true
 		default:
-			// Each write passes through the leader, whichever member answers it. A follower that forwards calls or answers
-			// stale reads may still lack the CPU time to catch up.
+			// Each write passes through the leader, whichever member answers it. But a few writes take far less CPU time
+			// than a snapshot. A follower that forwards calls or answers stale reads may lack the CPU time to catch up.
+			leaderRan := j.keptAcknowledging(p.What.Members, during) && !j.mayAwaitSnapshot(*u, during)
 			s.doubt = j.doubt(s.nodes, during, func(node string, _, _ time.Duration) bool {
-				return node == u.Leader && j.keptAcknowledging(p.What.Members, during)
+				return node == u.Leader && leaderRan
 			})
 		}
 		stalls = append(stalls, s)
 	}
 	return stalls
+}
+
+// mayAwaitSnapshot reports whether some work concerns a member for which a snapshot may have been in transit during an
+// interval. Logs do not say to whom a leader sends one, so any snapshot counts until this member has installed one.
+func (j *stallJudge) mayAwaitSnapshot(u history.Unfinished, during interval) (inTransit bool) {
+	for _, t := range j.notes.Told {
+		switch {
+		case t.Node == u.Leader && t.What.What == history.ToldSendsSnapshot && t.At <= during.to:
+			inTransit = true
+		case t.Node == u.Node && t.What.What == history.ToldInstalledSnapshot && t.At <= during.from:
+			inTransit = false
+		}
+	}
+	return inTransit && u.Node != ""
 }
 
 // describeWork begins a sentence that says what did not happen.
