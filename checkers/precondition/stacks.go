@@ -9,8 +9,8 @@ import (
 var BlockedPipeline = excuse.DeclarePrecondition(blockedPipelines, excuse.Rule{
 	Name:     "blocked-pipeline",
 	Checkers: []string{"recovery"},
-	Event: "the leader's stack dump shows that it waits to append to a pipeline, " +
-		"and that a pipeline has lost its reader",
+	Event: "the leader's stack dump shows that it waits to append to a pipeline of its current term, " +
+		"and that such a pipeline has lost its reader",
 	Anomaly: "a member does not catch up (variant blocked-pipeline)",
 	Node:    "any",
 	Period:  "until the dump",
@@ -20,8 +20,13 @@ var BlockedPipeline = excuse.DeclarePrecondition(blockedPipelines, excuse.Rule{
 func blockedPipelines(l *excuse.Ledger) (all []excuse.Window) {
 	const raft = "github.com/hashicorp/raft."
 	for _, hang := range l.Notes().Hangs {
-		senders := goroutinesIn(hang.What, raft+"(*netPipeline).AppendEntries")
-		pipelines := goroutinesIn(hang.What, raft+"(*netPipeline).decodeResponses")
+		// A leader runs one replicate for each follower. A blocked one outlives its term, together with its pipeline, and
+		// then explains nothing.
+		followers := len(l.Notes().MembersAt(hang.At)) - 1
+		leaked := max(0, goroutinesIn(hang.What, raft+"(*Raft).replicate")-followers)
+
+		senders := goroutinesIn(hang.What, raft+"(*netPipeline).AppendEntries") - leaked
+		pipelines := goroutinesIn(hang.What, raft+"(*netPipeline).decodeResponses") - leaked
 		readers := goroutinesIn(hang.What, raft+"(*Raft).pipelineDecode")
 		if hang.Node == l.LeaderAt(hang.At) && senders > 0 && pipelines > readers {
 			all = append(all, excuse.Window{To: hang.At})

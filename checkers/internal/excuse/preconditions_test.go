@@ -40,13 +40,15 @@ func askedTwice(l *Ledger) {
 	transferAt(3 * s)(l)
 }
 
-// dumped is a stack dump at 12 s, with the goroutines that append to pipelines, run them, and read their answers.
-func dumped(node string, senders, pipelines, readers int) event {
+// dumped is a stack dump at 12 s, with the goroutines that replicate to a follower, append to pipelines, run them, and
+// read their answers.
+func dumped(node string, replicators, senders, pipelines, readers int) event {
 	in := func(count int, function string) history.Stack {
 		return history.Stack{Count: count, Frames: []history.Frame{{Func: "github.com/hashicorp/raft." + function}}}
 	}
 	return func(l *Ledger) {
 		said(&l.notes.Hangs, node, 12*s, history.Hang{Stacks: []history.Stack{
+			in(replicators, "(*Raft).replicate"),
 			in(senders, "(*netPipeline).AppendEntries"),
 			in(pipelines, "(*netPipeline).decodeResponses"),
 			in(readers, "(*Raft).pipelineDecode"),
@@ -197,10 +199,14 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			needs(away("n2", 4*s), away("n1", 4*s), handsOver(s), transferAt(3*s), succeeds("n1", 2, 8*s)),
 		},
 		declared("blocked-pipeline"): {
-			ends(12*s, won("n2", 2, s), dumped("n2", 1, 2, 1)),
-			needs(dumped("n2", 1, 2, 1), dumped("n2", 1, 2, 2), won("n2", 2, s)),
-			needs(dumped("n2", 1, 2, 1), dumped("n2", 0, 2, 1), won("n2", 2, s)),
-			needs(dumped("n2", 1, 2, 1), dumped("n1", 1, 2, 1), won("n2", 2, s)),
+			ends(12*s, won("n2", 2, s), dumped("n2", 1, 1, 1, 0)),
+			needs(dumped("n2", 1, 1, 1, 0), dumped("n2", 1, 1, 1, 1), won("n2", 2, s)),
+			needs(dumped("n2", 1, 1, 1, 0), dumped("n2", 1, 0, 1, 0), won("n2", 2, s)),
+			needs(dumped("n2", 1, 1, 1, 0), dumped("n1", 1, 1, 1, 0), won("n2", 2, s)),
+			// With one follower, the second replicator is left from an earlier term.
+			needs(dumped("n2", 2, 2, 2, 0), dumped("n2", 2, 1, 2, 1), won("n2", 2, s)),
+			needs(dumped("n2", 2, 2, 2, 0), dumped("n2", 2, 2, 2, 1), won("n2", 2, s)),
+			needs(dumped("n2", 2, 2, 2, 0), dumped("n2", 2, 1, 2, 0), won("n2", 2, s)),
 		},
 		declared("removed-member"): {
 			begins(10*s, erase, replace), ends(11*s+margin, erase, replace), needs(replace, nothing, erase),
