@@ -85,7 +85,7 @@ func (t *Test) noteLibraries(bugs []history.KnownBug) {
 
 // faultTriggers are the triggers of known bugs that directors avoid.
 var faultTriggers = []string{
-	target.StalledGoroutines, target.LateAnswers, target.RepeatedTransfers, target.SlowStart, target.FollowerDiskErrors,
+	target.StalledGoroutines, target.LateAnswers, target.RepeatedTransfers, target.SlowStart, history.FollowerDiskErrors,
 }
 
 // avoid has the workloads avoid a trigger, and reports whether they or the fault streams do.

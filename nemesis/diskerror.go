@@ -14,7 +14,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -48,7 +47,7 @@ var diskError = newFamily(Family{
 	}, failDisks)},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant = random.Or(r, variant, diskErrorVariants)
-	if slices.Contains(v.Avoid, target.FollowerDiskErrors) {
+	if slices.Contains(v.Avoid, history.FollowerDiskErrors) {
 		sel = selector.Leader
 	}
 	if slices.Contains(singleErrors, variant) && !slices.Contains(v.Can, capability.ReadOnlyAfterError) {

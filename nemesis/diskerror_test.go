@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/cluster"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
 
@@ -42,7 +42,7 @@ func TestDiskErrors(t *testing.T) {
 
 func TestDiskErrorsOfFollowersCanBeAvoided(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Avoid: []string{target.FollowerDiskErrors}}
+	v := fault.View{Nodes: node.Names(3), Up: node.Names(3), Avoid: []string{history.FollowerDiskErrors}}
 	for _, variant := range allDiskErrors {
 		for _, sel := range []string{"", selector.All, "n3"} {
 			v.Leaders = []string{"n2"}

@@ -30,6 +30,8 @@ type Conditions struct {
 	// explain its violations.
 	Avoided   map[string][]string `json:"avoided,omitempty"`
 	Triggered []string            `json:"triggered,omitempty"`
+	// Narrowed has, by known bug, the family of random faults that spared some nodes to avoid it.
+	Narrowed map[string]string `json:"narrowed,omitempty"`
 }
 
 // Until returns the conditions without the faults that began after some time. It returns nil for nil.
@@ -165,11 +167,12 @@ func (s Summary) gapsOfConditions(example *Conditions) (gaps []checking.Result) 
 }
 
 func (s Summary) gapsOfTriggers(signature string, example *Conditions) (gaps []checking.Result) {
-	avoided := cmp.Or(s.Had, &Conditions{}).Avoided
+	had := cmp.Or(s.Had, &Conditions{})
 	includes := func(broader string) bool { return strings.HasPrefix(signature+"/", broader+"/") }
-	for _, bug := range slices.Sorted(maps.Keys(avoided)) {
-		mayBeIt := slices.ContainsFunc(avoided[bug], includes) || slices.Contains(example.Triggered, bug)
-		if showsWithout := example.Avoided[bug] != nil; mayBeIt && !showsWithout {
+	for _, bug := range slices.Sorted(maps.Keys(had.Avoided)) {
+		mayBeIt := slices.ContainsFunc(had.Avoided[bug], includes) || slices.Contains(example.Triggered, bug)
+		_, mayNeedSameFaults := example.Faults[had.Narrowed[bug]]
+		if showsWithout := example.Avoided[bug] != nil; (mayBeIt || mayNeedSameFaults) && !showsWithout {
 			gaps = append(gaps, tooLittle("the run avoided provoking %s", bug))
 		}
 	}
@@ -208,6 +211,9 @@ func (r Run) conditions() *Conditions {
 			signatures = append(signatures, b.Signatures...)
 		}
 		c.Avoided = with(c.Avoided, b.Name(), signatures)
+		if b.Avoided == history.FollowerDiskErrors {
+			c.Narrowed = with(c.Narrowed, b.Name(), "disk-error")
+		}
 	}
 	for _, result := range r.Results {
 		for _, f := range result.Findings {

@@ -87,6 +87,38 @@ func TestCouldMiss(t *testing.T) {
 	}
 }
 
+// A finding with any signature may need the disk errors of followers, which a run leaves out to avoid a known bug.
+func TestCouldMissWithoutDiskErrorsAtFollowers(t *testing.T) {
+	test, err := json.Marshal(history.Test{
+		Version: 1, KnownBugs: []history.KnownBug{{Ref: "#1", Avoided: history.FollowerDiskErrors}},
+	})
+	require.NoError(t, err)
+	run := Run{History: &history.History{}}
+	note := history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: test}
+	require.NoError(t, run.History.Append(note))
+
+	s := Summary{Verdict: checking.Valid, Complete: []string{"log"}, Had: run.conditions()}
+	s.Had.Faults = map[string]time.Duration{"disk-error": 1, "kill": 1}
+	diskError := map[string]time.Duration{"disk-error": 1}
+	for name, tt := range map[string]struct {
+		example *Conditions
+		blind   bool
+	}{
+		"no example":             {},
+		"it had no disk error":   {example: &Conditions{Faults: map[string]time.Duration{"kill": 1}}},
+		"it spared them too":     {example: &Conditions{Faults: diskError, Avoided: s.Had.Avoided}},
+		"it may have needed one": {example: &Conditions{Faults: diskError}, blind: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var want *Gap
+			if tt.blind {
+				want = &Gap{checking.TestedTooLittle, "the run avoided provoking #1"}
+			}
+			require.Equal(t, want, s.CouldMiss("log/panic/x", tt.example))
+		})
+	}
+}
+
 func TestASummaryOfAnEarlierReleaseHadNoInstruments(t *testing.T) {
 	s := Summary{Verdict: checking.Valid, Target: "etcd@v3.7.5", Complete: []string{"log", "wire"}}
 	require.Nil(t, s.CouldMiss("wire/double-leader", nil))

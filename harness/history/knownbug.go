@@ -14,6 +14,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/signature"
 )
 
+// FollowerDiskErrors is the [KnownBug].Trigger of a bug that shows when a disk call of a follower fails. Directors can
+// avoid it, and still fail the disk of the leader.
+const FollowerDiskErrors = "follower-disk-errors"
+
 // KnownBug is a bug that the system under test was known to have before the run. A target lists it, or a user accepts
 // it.
 type KnownBug struct {

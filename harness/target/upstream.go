@@ -28,10 +28,6 @@ const RepeatedTransfers = "repeated-transfers"
 // it.
 const SlowStart = "slow-start"
 
-// FollowerDiskErrors is the trigger of a bug that shows when a disk call of a follower fails. Directors can avoid it,
-// and still fail the disk of the leader.
-const FollowerDiskErrors = "follower-disk-errors"
-
 // LostName begins the trigger of a bug that shows when a power failure undoes the creation, renaming or deletion of a
 // file. A pattern for the file's name follows, as in "lost-name:*.db". Power failures can avoid it, and still lose all
 // other names.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 	"github.com/sunder-dev/sunder/nemesis/internal/selector"
 )
@@ -28,7 +28,7 @@ func (c Catalogue) singleErrors(v fault.View) (errors [][2]string) {
 func (c Catalogue) chooseError(r *rand.Rand, v fault.View, nodes []string) (family, variant string, ok bool) {
 	errors := c.singleErrors(v)
 	hitsFollower := len(selector.Without(nodes, v.Leaders)) > 0
-	if hitsFollower && slices.Contains(v.Avoid, target.FollowerDiskErrors) {
+	if hitsFollower && slices.Contains(v.Avoid, history.FollowerDiskErrors) {
 		errors = slices.DeleteFunc(errors, func(e [2]string) bool { return e[0] == "disk-error" })
 	}
 	if len(errors) == 0 {

@@ -72,9 +72,9 @@ func TestDiskErrorsOfFollowersCanBeAvoided(t *testing.T) {
 		return slices.Compact(nodes)
 	}
 	require.Equal(t, []string{"n2", "n3"}, hit(singleError))
-	require.Empty(t, hit(singleError, target.FollowerDiskErrors), "a mishap must not fail the leader's disk instead")
+	require.Empty(t, hit(singleError, history.FollowerDiskErrors), "a mishap must not fail the leader's disk instead")
 	require.Equal(t, []string{"n1", "n2", "n3"}, hit(errorsAmidOperations))
-	require.Equal(t, []string{"n1"}, hit(errorsAmidOperations, target.FollowerDiskErrors))
+	require.Equal(t, []string{"n1"}, hit(errorsAmidOperations, history.FollowerDiskErrors))
 }
 
 func TestADefaultRunProbesAfterEachMishap(t *testing.T) {

@@ -3,6 +3,7 @@ package libraries
 
 import (
 	"github.com/sunder-dev/sunder/checkers/precondition"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -16,6 +17,7 @@ const hashicorpRaftSeen = "v1.8.0"
 var HashicorpRaftBugs = []target.UpstreamBug{
 	{
 		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
+		Link:    "docs/project/findings.md#a-deposed-leader-writes-in-its-successors-term",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
 		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
 	},
@@ -45,7 +47,7 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Ref: "hashicorp/raft#612", About: "a leader sends no more entries to a follower that had a disk error",
 		Link:    "docs/project/findings.md#a-follower-gets-no-entries-after-a-disk-error",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.FollowerDiskErrors, When: precondition.BlockedPipeline,
+		Trigger: history.FollowerDiskErrors, When: precondition.BlockedPipeline,
 		Symptom: "recovery/no-recovery/member-behind", Signatures: []string{"recovery/no-recovery/blocked-pipeline"},
 	},
 	{
