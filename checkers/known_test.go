@@ -34,7 +34,7 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	narrow := fixed
 	narrow.Narrow = true
 	accepted.Ref = ""
-	avoided.Tolerated, avoided.Avoided = false, "request"
+	avoided.Tolerated, avoided.Avoided, avoided.Narrow = false, "request", true
 	ofLibrary := avoided
 	ofLibrary.Library = "example.com/raft"
 	for _, tt := range []struct {
@@ -208,4 +208,23 @@ func TestFormerSignaturesPassWhatTheyPassed(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, counted, checktest.Signatures(results[0].Findings))
 	}
+}
+
+// Other faults can trigger a bug that the run avoided. The finding then counts, and names the bug as a possible cause.
+func TestAnAvoidedBugIsNamedByItsSymptom(t *testing.T) {
+	const signature = "log/panic/panic-nil-map-at"
+	avoided := history.KnownBug{Ref: "db#1", About: "it panics", Signatures: []string{signature}, Avoided: "stalls"}
+	h := historyWithAlarms(t, []history.KnownBug{avoided}, "panic: nil map at 0x4f")
+	results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{})
+	require.NoError(t, err)
+	require.Equal(t, checking.Invalid, results[0].Verdict)
+	require.Equal(t, []string{
+		"this has the same symptom as db#1 (it panics), but may have another cause",
+		"avoided db#1 (it panics)",
+	}, KnownBugs(h, results))
+
+	accepted := history.KnownBug{About: "our ticket", Signatures: []string{signature}, Tolerated: true}
+	results, err = Default().Run(t.Context(), h, []string{"log"}, checking.Options{Accepted: []history.KnownBug{accepted}})
+	require.NoError(t, err)
+	require.Equal(t, checking.Valid, results[0].Verdict)
 }

@@ -18,7 +18,9 @@ import (
 type knownBugs struct {
 	options Options
 	// bugs are the findings that the user accepts now, and then those that the run recorded.
-	bugs    []history.KnownBug
+	bugs []history.KnownBug
+	// avoided are the bugs that the run avoided provoking, and that only their symptom could identify.
+	avoided []history.KnownBug
 	excuses *excuse.Ledger
 }
 
@@ -30,8 +32,12 @@ func (o Options) knownBugs(h *history.History) knownBugs {
 		if b.Ref == "" {
 			b, affected = b.For(t)
 		}
-		if affected && b.Avoided == "" {
+		switch {
+		case !affected:
+		case b.Avoided == "":
 			known.bugs = append(known.bugs, b)
+		case !b.Identifiable():
+			known.avoided = append(known.avoided, b)
 		}
 	}
 	return known
@@ -71,6 +77,11 @@ func (k knownBugs) identify(checker string, f *Finding) {
 			f.Known = &k.bugs[i]
 			return
 		}
+	}
+
+	// A run leaves out only the usual trigger of a bug. Other faults can have the same effect.
+	if i := slices.IndexFunc(k.avoided, func(b history.KnownBug) bool { return b.Causes(f.Signature) }); i >= 0 {
+		f.Known = &k.avoided[i]
 	}
 }
 

@@ -331,7 +331,8 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 	ignored := history.KnownBug{Signatures: a.Ignored}
 	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
 		isIgnored := ignored.Causes(v.Signature) || v.Names().FormerlyListed(ignored.Causes)
-		return isIgnored || v.Expected && (a.Role == Repeat || a.Role == Replay)
+		isSought := slices.ContainsFunc(a.Sought, v.Names().Has) // it has shown although the job avoids that bug
+		return isIgnored && !isSought || v.Expected && (a.Role == Repeat || a.Role == Replay)
 	})
 	a.End = &end
 	return a

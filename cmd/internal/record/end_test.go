@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
@@ -32,4 +33,15 @@ func TestATryWhoseServerRefusesItsSettingsIsNoExit(t *testing.T) {
 		a := plan.conclude(t.Context(), Machine{}, t.TempDir(), Attempt{Role: role}, evidence{results: &results}, nil)
 		require.Equal(t, listed, a.End.Exits != "", role)
 	}
+}
+
+// A schedule can trigger bugs that its job avoids, which say nothing about the job. But if a run of the job has shown
+// one all the same, the repeats of that finding must count their hits.
+func TestARepeatKeepsTheAvoidedBugThatItSeeks(t *testing.T) {
+	const sought, other = "wire/diverged-log", "stored/diverged-log"
+	summary := reports.Summary{Verdict: checking.Invalid, Signatures: []string{other, sought}}
+	plan := Plan{Cases: []reports.Outcome{{Expect: "valid"}}}
+	a := Attempt{Role: Repeat, Sought: []string{sought}, Ignored: []string{other, sought}}
+	a = plan.conclude(t.Context(), Machine{}, t.TempDir(), a, evidence{results: &Results{Summary: summary}}, nil)
+	require.Equal(t, []string{sought}, a.End.Signatures())
 }
