@@ -79,4 +79,9 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		Link:       "docs/project/findings.md#a-server-deadlocks-after-many-changes-of-leader",
 		Signatures: []string{"recovery/no-recovery/member-behind", "recovery/no-recovery/member-hangs"},
 	},
+	{
+		Ref: "consul/leftover-timer", About: "a server that led only briefly keeps a session's timer",
+		Link:     "docs/project/findings.md#consulleftover-timer",
+		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"lease/broken-lease/early-expiry"},
+	},
 })
