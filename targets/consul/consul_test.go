@@ -194,6 +194,7 @@ func TestTell(t *testing.T) {
 		{DefaultVersion, entering, history.Told{What: history.ToldPreCandidate}},
 		{DefaultVersion, `{"@message":"pre-vote successful, starting election","@module":"agent.server.raft","term":7}`, candidate},
 		{DefaultVersion, `{"@message":"Installed remote snapshot","@module":"agent.server.raft"}`, history.Told{What: history.ToldInstalledSnapshot}},
+		{DefaultVersion, `{"@message":"installing snapshot on","@module":"agent.server.raft"}`, history.Told{What: history.ToldSendsSnapshot}},
 		{"v1.16.3", `{"@message":"entering candidate state","@module":"agent.http","term":7}`, history.Told{}},
 		{"v1.16.3", `entering candidate state: term=7`, history.Told{}},
 	} {

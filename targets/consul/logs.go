@@ -62,6 +62,8 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 	switch {
 	case said.Message == "pre-vote successful, starting election":
 		told.What = history.ToldCandidate
+	case said.Message == "installing snapshot on": // older releases do not log it, so Tells does not promise it
+		told.What = history.ToldSendsSnapshot
 	case told.What == history.ToldCandidate && t.preVotes(): // logged before the pre-vote, so the term may never start
 		told = history.Told{What: history.ToldPreCandidate}
 	}
