@@ -202,11 +202,7 @@ func (r Reproducer) couldMiss(s reports.Summary) string {
 	if s.Shows(r.Finding) {
 		return fmt.Sprintf("the run showed %s, but tolerated it as a known or accepted bug", r.Finding)
 	}
-	example := r.Conditions()
-	if r.Schedule == nil && s.Had != nil { // the seed gave the measured tries the same kinds of fault
-		example.Faults = s.Had.Faults
-	}
-	gap := s.CouldMiss(r.Finding, example)
+	gap := s.CouldMiss(r.Finding, r.Conditions())
 	if gap == nil && r.Schedule == nil {
 		gap = s.CouldMiss("", nil) // any random fault may matter
 	}

@@ -403,26 +403,3 @@ func TestNeededCleanTries(t *testing.T) {
 		require.Equal(t, tt.want, Rate{Hits: tt.hits, Tries: tt.tries}.Needed(), "%d of %d", tt.hits, tt.tries)
 	}
 }
-
-// Since a seed's rate was measured, sunder may have begun to spare nodes that the seed hit then.
-func TestASeedNeedsTheFaultsOfItsMeasuredTries(t *testing.T) {
-	for name, tt := range map[string]struct {
-		family      string
-		avoidedThen []string
-		blind       string
-	}{
-		"they hit any node":          {family: "disk-error", blind: "the run avoided provoking #1"},
-		"they spared the same nodes": {family: "disk-error", avoidedThen: []string{"#1"}},
-		"the seed has no such fault": {family: "kill"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			end := clean(func(s *reports.Summary) {
-				s.Had.Faults = map[string]time.Duration{tt.family: time.Second}
-				s.Had.Avoided = map[string][]string{"#1": {}}
-				s.Had.Narrowed = map[string]string{"#1": "disk-error"}
-			})
-			r := Reproducer{Finding: finding, Rate: Rate{Hits: 5, Tries: 5, Avoided: tt.avoidedThen}}
-			require.Equal(t, tt.blind, Tester{}.Judge(r, end).Blind)
-		})
-	}
-}
