@@ -116,17 +116,13 @@ faults:
 	return file
 }
 
+// This test runs alone: sunder measures no CPU shares for an attached cluster, so it could not tell that other tests
+// starve it.
 func TestAttach(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
 	clitest.NeedTools(t, "curl", "jq", "ps")
-	if os.Getenv(clitest.IsolatedEnv) == "" {
-		clitest.Parallel(t)
-	}
 	for target, d := range deployments {
 		t.Run(target, func(t *testing.T) {
-			if os.Getenv(clitest.IsolatedEnv) == "" {
-				clitest.Parallel(t) // t.Setenv forbids it in the inner process
-			}
 			if clitest.Isolated(t) {
 				d.test(t, target)
 			}

@@ -22,6 +22,9 @@ import (
 // suites start runs, and tests start controllers that they can kill.
 func TestMain(m *testing.M) {
 	netns.Arrive()
+	if os.Getenv(ownProcessEnv) != "" {
+		os.Exit(executeWithoutLeaks())
+	}
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") {
 		Main(Default())
 		return
@@ -32,7 +35,7 @@ func TestMain(m *testing.M) {
 	}
 	os.Unsetenv("COLUMNS")        // which would wrap the lines that tests look for
 	os.Unsetenv("GITHUB_ACTIONS") // with which the planted failures would become annotations of the job
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/sunder-dev/sunder/harness/fleet/process.ReapOrphans"))
+	goleak.VerifyTestMain(m, ignoreReaper)
 }
 
 // typed runs a command line in this process.

@@ -74,13 +74,15 @@ const notLinearizable = `linear +invalid +key \S+( is not linearizable| contradi
 func live(t *testing.T, want int, args ...string) (stdout, stderr string) {
 	t.Helper()
 	code, output := clitest.RetryStarved(t, func() (code int, output string) {
-		code, stdout, stderr = typed(t, args...)
+		code, stdout, stderr = inOwnProcess(t, args...)
 		return code, stdout + stderr
 	})
 	if code != want {
+		// The reasons come first and last, because a CI service may show only one end of a long log.
+		reasons := fmt.Sprintf("exit code %d, want %d\n%s", code, want, strings.Join(notValid.FindAllString(output, -1), "\n"))
+		t.Log(reasons)
 		logNodes(t, filepath.Dir(lastPage(output)))
-		// The reasons come last, because a CI service may show only the end of a long log.
-		t.Fatalf("%s\nexit code %d, want %d\n%s", output, code, want, strings.Join(notValid.FindAllString(output, -1), "\n"))
+		t.Fatalf("%s\n%s", output, reasons)
 	}
 	return stdout, stderr
 }

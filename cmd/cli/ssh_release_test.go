@@ -60,8 +60,8 @@ func TestCutsExpire(t *testing.T) {
 	require.Error(t, run.Wait())
 }
 
+// This test runs alone, for the same reason as TestSSH.
 func TestClocksFailpointsAndARestoreOverSSH(t *testing.T) {
-	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	newEtcd := Default().parts(pflag.NewFlagSet("", pflag.ContinueOnError)).NewTarget["etcd"]
 	etcd, err := newEtcd(target.Config{Version: Default().Targets["etcd"].Version})

@@ -27,8 +27,9 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
+// This test runs alone: sunder measures no CPU shares for nodes on other hosts, so it could not tell that other tests
+// starve them.
 func TestSSH(t *testing.T) {
-	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	if !clitest.Isolated(t) {
 		return
