@@ -116,8 +116,8 @@ faults:
 	return file
 }
 
-// This test runs alone: sunder measures no CPU shares for an attached cluster, so it could not tell that other tests
-// starve it.
+// This test runs alone: a run on an attached cluster does not measure who uses the processors, so it might not notice
+// that other tests starve it.
 func TestAttach(t *testing.T) {
 	needNamespaces(t, "etcd", "consul")
 	clitest.NeedTools(t, "curl", "jq", "ps")

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
+	"syscall"
 	"testing"
 	"time"
 
@@ -21,21 +23,38 @@ const ownProcessEnv = "SUNDER_TEST_OWN_PROCESS"
 // ignoreReaper allows the one goroutine that lasts as long as its process.
 var ignoreReaper = goleak.IgnoreAnyFunction("github.com/sunder-dev/sunder/harness/fleet/process.ReapOrphans")
 
+// runtimeFailure matches the reports of Go's runtime. The exit code does not show them: a crash exits with 2, which
+// means unknown, and the race detector changes only a 0.
+var runtimeFailure = regexp.MustCompile(`(?m)^(panic: |fatal error: |SIG[A-Z]+: |WARNING: DATA RACE)`)
+
 // inOwnProcess is [typed] in a new process. A run counts the CPU time of its process and of all descendants as its
-// own. In the process of the tests, that would include the clusters of other tests, so the run could not tell that
+// own. In the process of the tests, that would include the clusters of other tests, so the run might not notice that
 // they starve it.
 func inOwnProcess(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
+	program, err := os.Executable()
+	require.NoError(t, err)
+
+	// A command that hangs prints its stacks and ends before the tests time out.
+	ctx := t.Context()
+	if deadline, ok := t.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-10*time.Second))
+		defer cancel()
+	}
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
+
 	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	cmd.Env = append(os.Environ(), ownProcessEnv+"=1")
 	cmd.Stdout = &out
 	cmd.Stderr = &errs
 	if err := cmd.Run(); err != nil {
 		require.ErrorAs(t, err, new(*exec.ExitError))
 	}
-	// The race detector changes only an exit code of 0.
-	require.NotContains(t, errs.String(), "WARNING: DATA RACE")
+	if runtimeFailure.Match(errs.Bytes()) {
+		t.Fatalf("the command crashed, hung or raced:\n%s", &errs)
+	}
 	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
 }
 

@@ -27,8 +27,8 @@ import (
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
-// This test runs alone: sunder measures no CPU shares for nodes on other hosts, so it could not tell that other tests
-// starve them.
+// This test runs alone: a run on other hosts does not measure who uses the processors, so it might not notice that
+// other tests starve it.
 func TestSSH(t *testing.T) {
 	needNamespaces(t, "etcd")
 	if !clitest.Isolated(t) {
