@@ -9,7 +9,9 @@ EXAMPLES = $(dir $(wildcard docs/examples/*/go.mod))
 PLATFORMS = darwin/arm64 darwin/amd64 linux/arm64
 
 # Most tests wait for timers, so more of them run at once than there are cores. lint runs go vet.
-TESTFLAGS = -count=1 -vet=off
+# The timeout only ends a test that hangs. On a slow machine, harness needs go test's default of ten minutes under the
+# race detector, and cmd/cli needs more for its integration tests.
+TESTFLAGS = -count=1 -vet=off -timeout 30m
 # With the default of 100, the compiler, the linker and the checkers' tests spend much of their time collecting garbage.
 test race test-integration lint: export GOGC ?= 400
 # By default, each process that is built with the race detector sleeps for a second before it exits.
@@ -33,7 +35,7 @@ race: ## the same under the race detector, without the tests that say that they 
 	$(GO) test -race $(TESTFLAGS) -p 3 -short ./...
 
 test-integration: ## conformance suites, a short run for each fleet and server, and the browser tests; needs images
-	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 4 -timeout 20m
+	.ci/tier integration $(TESTFLAGS) -p 2 -parallel 4
 
 lint: ## format, go vet for every supported platform and for the examples, the linter, and the workflows
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo 'these files are not gofmt-ed'; exit 1; }
