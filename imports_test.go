@@ -13,7 +13,7 @@ import (
 func TestImports(t *testing.T) {
 	const (
 		module = "github.com/sunder-dev/sunder/"
-		data   = `harness/(history.*|foreign|prose|signature|wait|waypoint)`
+		data   = `harness/(history.*|foreign|prose|secret|signature|wait|waypoint)`
 	)
 	// The first rule that matches a package applies.
 	rules := []struct{ packages, mayImport, why string }{

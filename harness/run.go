@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 	"github.com/sunder-dev/sunder/harness/internal/streams"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // ErrNotBegun says that a run did not start, and recorded nothing.
@@ -50,7 +51,7 @@ func Run(ctx context.Context, t *Test) (err error) {
 	stopWatching := r.guard.Background("the watch on the fleet", func(ctx context.Context) { r.watchFleet(ctx, abort) })
 	err = r.phases(ctx)
 	stopWatching()
-	return r.rootCause(ctx, err)
+	return secret.MaskError(r.rootCause(ctx, err))
 }
 
 // runner connects the parts of a test that is under way, and takes them through its phases.
@@ -126,7 +127,7 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 // newCluster returns the cluster of the test, which records its exits and its changes of members.
 func (r *runner) newCluster() *control.Cluster {
 	t := r.test
-	lastLines := func(node string) []string { return r.cluster.WithRejection(node, r.logs[node].Last()) }
+	lastLines := func(node string) []string { return masked(r.cluster.WithRejection(node, r.logs[node].Last())) }
 	c := control.NewCluster(t.Target, t.Fleet, node.Names(t.Nodes), func(node string) {
 		r.observer.Exited(node)
 		r.record.Exited(node, lastLines(node))

@@ -27,6 +27,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/scorecmd"
 	"github.com/sunder-dev/sunder/cmd/internal/setup"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // Main runs the command line with a catalogue, and exits. A first interrupt ends a run gracefully, and a second at
@@ -46,12 +47,13 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 		}
 	}()
 
+	secret.Find(strings.Join(args, "\n")) // a usage error may quote them
 	runDir, declared := cutRunDir(args)
 	a := app{Catalogue: c, args: args, runDir: runDir}
 	root := a.newRoot()
 	if !startedBySunder() {
 		for _, warning := range cmdline.Surprises(root, a.newRoot, declared) {
-			fmt.Fprintln(stderr, "warning:", warning)
+			fmt.Fprintln(stderr, "warning:", secret.Mask(warning))
 		}
 	}
 	root.SetArgs(declared)
@@ -103,7 +105,7 @@ func startedBySunder() bool {
 // printError keeps the line breaks of an error, which may quote a log or a YAML file.
 func printError(w io.Writer, err error) {
 	p := console.New(w)
-	for line := range strings.SplitSeq("sunder: "+err.Error(), "\n") {
+	for line := range strings.SplitSeq("sunder: "+secret.Mask(err.Error()), "\n") {
 		p.Linef("%s", line)
 	}
 	if remedy := cmdline.OwnershipRemedy(err); remedy != "" {

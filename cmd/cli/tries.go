@@ -59,7 +59,11 @@ func (a app) openRun(cmd *cobra.Command, dir, finding string) (_ *reproducer.Run
 	if err != nil {
 		return nil, r, cmdline.Usage(cmd, fmt.Errorf("--finding: %w", err))
 	}
-	return run, run.Seeded(a.changed(run.Test.Options)), nil
+	r = run.Seeded(a.changed(run.Test.Options))
+	if err := r.Flags.CheckSecrets(); err != nil {
+		return nil, r, cmdline.Usage(cmd, fmt.Errorf("%s: %w", dir, err))
+	}
+	return run, r, nil
 }
 
 // changed returns the options of a run that differ from the defaults, and those that shrinking may reduce.

@@ -188,6 +188,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		for _, flag := range slices.Sorted(maps.Keys(given)) {
 			value, err := given[flag].Join(flag)
 			if err == nil {
+				value = runflag.HideSecrets(flag, value)
 				err = rules.Flag(flag, value)
 			}
 			if err != nil {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // Log is a history that is being written. Every event is timestamped and handed to the operating system at once, so it
@@ -39,7 +41,14 @@ func (l *Log) Tell(f func(Event)) {
 
 // Append writes e, and returns it with its index and time. The time is taken during the call. Append an invocation
 // before sending and a completion after receiving, so that the recorded interval contains the real one.
+//
+// Secrets are masked in the errors and sentences of notes and faults. Clients and the description of a run mask theirs.
 func (l *Log) Append(e Event) Event {
+	if e.Process < 0 && e.F != FTest {
+		e.Err = secret.Mask(e.Err)
+		e.Value = secret.MaskProse(e.Value)
+	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last = max(l.last, l.clock())

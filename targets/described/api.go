@@ -2,10 +2,13 @@ package described
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // callField matches the templates that only insert a field of a [Call].
@@ -26,7 +29,7 @@ func (t *Target) API() history.API {
 		text = callField.ReplaceAllStringFunc(text, func(field string) string {
 			return "{" + strings.ToLower(strings.Trim(field, "{ .}")) + "}"
 		})
-		exchange := history.Exchange{Request: text, Answer: "success"}
+		exchange := history.Exchange{Request: secret.Mask(text), Answer: "success"}
 		if f == "read" {
 			exchange.Answer = "success, " + cmp.Or(r.Value, "body") + " = {result}"
 			exchange.Absent = "no such key"
@@ -34,4 +37,26 @@ func (t *Target) API() history.API {
 		calls["register/"+f] = exchange
 	}
 	return history.API{Calls: calls}
+}
+
+// findSecrets registers the secrets in the file's settings and requests. The harness finds those of the command line.
+func (d *Description) findSecrets() {
+	settings := []map[string]string{d.Flags, d.Headers}
+	requests := slices.Collect(maps.Values(d.requests()))
+	for _, r := range append(requests, d.Transfer, d.Snapshot, d.Add, d.Remove) {
+		if r != nil {
+			secret.Find(r.Path + "\n" + r.Body)
+			settings = append(settings, r.Headers)
+		}
+	}
+	if d.Status != nil {
+		secret.Find(d.Status.Path)
+	}
+	secret.Find(d.Ready)
+
+	for _, pairs := range settings {
+		for name, value := range pairs {
+			secret.FindInArguments([]string{name + "=" + value})
+		}
+	}
 }

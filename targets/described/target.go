@@ -94,6 +94,7 @@ func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 		return nil, err
 	}
 	d.implyClaim()
+	d.findSecrets()
 	t := &Target{description: d, flags: flags, ports: d.Ports}
 	t.shards.MaxIdleConnsPerHost, t.shards.DisableCompression = math.MaxInt, true
 	if err := t.addRoles(b); err != nil {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 type traceKey struct{}
@@ -17,6 +19,6 @@ func WithTrace(ctx context.Context, see func(sent bool, text string)) context.Co
 // trace reports a request or a response, if the context asks for that.
 func trace(ctx context.Context, sent bool, format string, args ...any) {
 	if see, ok := ctx.Value(traceKey{}).(func(bool, string)); ok {
-		see(sent, shortened(bytes.TrimSpace(fmt.Appendf(nil, format, args...))))
+		see(sent, shortened(secret.Mask(bytes.TrimSpace(fmt.Appendf(nil, format, args...)))))
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/page"
 	"github.com/sunder-dev/sunder/reports/story"
@@ -53,7 +54,7 @@ type Report struct {
 var templates embed.FS
 
 var layout = template.Must(template.New("").Funcs(template.FuncMap{
-	"code": code, "fence": fence, "wrap": wrap, "mask": mask, "contains": strings.Contains,
+	"code": code, "fence": fence, "wrap": wrap, "mask": secret.Redact, "contains": strings.Contains,
 	"join": strings.Join, "count": prose.Count, "seconds": prose.Seconds, "has": slices.Contains[[]int],
 }).ParseFS(templates, "issue.md.tmpl"))
 
@@ -129,7 +130,7 @@ func events(h *history.History, f checking.Finding) (all []history.Event) {
 			e := h.Event(i)
 			quotesLog := e.Kind == history.Note && (e.F == history.FAlarm || e.F == history.FExit)
 			if !shown[i] && !quotesLog {
-				e.Err = mask(e.Err)
+				e.Err = secret.Redact(e.Err)
 				all = append(all, e)
 			}
 			shown[i] = true
@@ -229,16 +230,4 @@ var row = regexp.MustCompile(`(?m)(.{1,96})$|(.{1,96}) `)
 // wrap breaks long sentences, because GitHub does not do that in a fence.
 func wrap(text string) string {
 	return strings.ReplaceAll(row.ReplaceAllString(text, "$1$2\n   "), "\n   \n", "\n")
-}
-
-// secretValue matches a value after a name that suggests a secret, but not the line in token.go:12.
-var secretValue = regexp.MustCompile(`(?i)((?:secret|passw|private.key|api.?key|token|encrypt\b|authorization|cookie)` +
-	`(?:[\w.-]*(?:=|\\?":|: )|[\w-]*:) *)(?:\\?"(?:[^"\\\n]|\\.)*"?|(?:bearer |basic )?[^\s,"]+)`)
-
-// userInfo matches the credentials in a URL.
-var userInfo = regexp.MustCompile(`://[^/\s@]+@`)
-
-// mask hides what looks like a secret in the text of a server or a user.
-func mask(text string) string {
-	return userInfo.ReplaceAllString(secretValue.ReplaceAllString(text, "${1}[secret]"), "://[secret]@")
 }

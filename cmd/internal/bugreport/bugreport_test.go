@@ -348,8 +348,3 @@ func TestASecretThatTheReproducerLeavesOut(t *testing.T) {
 	require.NotContains(t, text, "hunter2")
 	require.Contains(t, text, "Flags: hcl=${SUNDER_SECRET_HCL}")
 }
-
-func TestMaskKeepsPlaces(t *testing.T) {
-	const line = `{"caller":"auth/simple_token.go:220","msg":"deleted a simple token"}`
-	require.JSONEq(t, line, mask(line))
-}

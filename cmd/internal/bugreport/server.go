@@ -13,6 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/reports/story"
 )
 
@@ -43,7 +44,7 @@ func line(h *history.History, test history.Test, e history.Event) string {
 	arrow, text := "<-", fill.Replace(exchange.Answer)
 	switch {
 	case e.Kind == history.Invoke:
-		arrow, text = "->", fill.Replace(mask(exchange.Request))
+		arrow, text = "->", fill.Replace(secret.Redact(exchange.Request))
 	case e.Kind == history.Fail:
 		text = fmt.Sprintf("failed without effect: %s %s", e.Err, string(e.Value))
 	case e.Kind == history.Info:

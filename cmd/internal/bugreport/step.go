@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // phrases has a template for each kind of action that has words of its own, and one for all others.
@@ -32,7 +33,7 @@ func describe(target string, s fault.Scheduled, recorded []history.Fault) string
 			_ = phrases.ExecuteTemplate(&b, name, data) // neither the builder nor a method returns an error
 		}
 	}
-	return foreign.Printable(mask(b.String()), maxLine)
+	return foreign.Printable(secret.Redact(b.String()), maxLine)
 }
 
 // start says when a step begins.

@@ -1,7 +1,6 @@
 package reproducer
 
 import (
-	"encoding/csv"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // Flags are flags of 'sunder run', without their dashes.
@@ -106,19 +106,22 @@ func (f Flags) sortedParts(name string) []string { return slices.Sorted(slices.V
 
 // withParts is the inverse of [Flags.parts].
 func (f Flags) withParts(name string, parts []string) Flags {
-	joined := strings.Join(parts, ",")
-	if !runflag.Has(name, runflag.Pairs) || strings.Count(joined, "=") <= 1 {
-		return f.with(name, joined)
+	if runflag.Has(name, runflag.Pairs) {
+		return f.with(name, runflag.JoinPairs(parts))
 	}
-	var line strings.Builder
-	_ = csv.NewWriter(&line).WriteAll([][]string{parts}) // a builder cannot fail
-	return f.with(name, strings.TrimSuffix(line.String(), "\n"))
+	return f.with(name, strings.Join(parts, ","))
 }
 
 // Common returns the flags with only those parts of one flag that other has too.
 func (f Flags) Common(name string, other Flags) Flags {
 	absent := func(part string) bool { return !slices.Contains(other.parts(name), part) }
 	return f.withParts(name, slices.DeleteFunc(f.parts(name), absent))
+}
+
+// CheckSecrets returns an error if the environment lacks a secret whose placeholder the flags have.
+func (f Flags) CheckSecrets() error {
+	_, err := secret.Reveal(strings.Join(f.Args(), " "))
+	return err
 }
 
 // locate replaces each relative path that leads nowhere by the nearest one in or above dir that does.

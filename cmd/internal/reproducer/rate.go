@@ -62,7 +62,7 @@ func (r Reproducer) checksum() string {
 	fmt.Fprintf(sum, "%q %q\n", r.Finding, r.Needs)
 
 	ignored := slices.Concat(runflag.With(runflag.Checking), hostFlags, []string{"fleet"})
-	settings := r.withoutSecrets().Settings().without(ignored...)
+	settings := r.Settings().without(ignored...)
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		parts := settings.sortedParts(name)
 		if runflag.Has(name, runflag.Path) {

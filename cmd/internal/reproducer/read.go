@@ -23,7 +23,7 @@ const (
 	maxStepDepth  = 20
 )
 
-// Read reads a user's file, or the one in a directory. It fills in the secrets, and finds the paths.
+// Read reads a user's file, or the one in a directory. It finds the paths, and checks that the secrets are set.
 func Read(path string) (Reproducer, error) {
 	if inside := filepath.Join(path, File); exists(inside) {
 		path = inside
@@ -32,10 +32,17 @@ func Read(path string) (Reproducer, error) {
 	if err != nil {
 		return r, err
 	}
-	if err := r.fillSecrets(); err != nil {
+	if err := r.Flags.CheckSecrets(); err != nil {
 		return r, fmt.Errorf("%s: %w", path, err)
 	}
-	return r.With(r.Settings().locate(filepath.Dir(path))), nil
+
+	located := r.Settings().locate(filepath.Dir(path))
+	r.Flags = located.without(slices.Collect(maps.Keys(r.fields()))...)
+	r.Target = located["target"]
+	if r.IsMeasured() { // the checksum changes if the file spells out a secret
+		return r.With(located).WithRate(r.Rate), nil
+	}
+	return r.With(located), nil
 }
 
 // ReadStored reads a file as data: it consults neither the environment nor other files.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -61,8 +62,6 @@ type Reproducer struct {
 	// Necessary lists the parts without which the finding did not show reliably.
 	Necessary []string `yaml:"necessary,omitempty"`
 
-	// secrets has the placeholders of the values that are never written.
-	secrets map[string]string
 	// given names the settings of the server that its user has chosen. Shrinking keeps them.
 	given []string
 	// path is the file that was read, and wrap adds the position of one of its fields to an error.
@@ -166,7 +165,7 @@ func (r Reproducer) Write(path string) error {
 }
 
 func (r Reproducer) encode() ([]byte, error) {
-	r = r.withoutSecrets()
+	r.About = secret.Mask(r.About)
 	r.Version = Version
 	comments := yaml.CommentMap{}
 	for i, s := range cmp.Or(r.Schedule, &Schedule{}).Faults {
@@ -179,10 +178,9 @@ func (r Reproducer) encode() ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// NoteOrigins notes which settings come from the user: all but the random ones. Only the user's may be secret, and
-// without one of them, a try might test a server that the user does not run.
+// NoteOrigins notes which settings come from the user: all but the random ones. Without one of them, a try might
+// test a server that the user does not run.
 func (r *Reproducer) NoteOrigins(random []string) {
-	r.FindSecrets(random)
 	r.given = slices.DeleteFunc(slices.Sorted(maps.Keys(r.Flags.without(random...))), func(flag string) bool {
 		return !runflag.Has(flag, runflag.Server)
 	})
@@ -207,9 +205,12 @@ func (r Reproducer) Settings() Flags {
 	return all
 }
 
-// With returns the reproducer with other settings.
+// With returns the reproducer with other settings, whose secrets it hides.
 func (r Reproducer) With(settings Flags) Reproducer {
 	r.Flags = settings.without(runflag.With(runflag.NotStored)...)
+	for name, value := range r.Flags {
+		r.Flags[name] = runflag.HideSecrets(name, value)
+	}
 	for name, value := range r.fields() {
 		*value = r.Flags[name]
 		delete(r.Flags, name)

@@ -85,7 +85,6 @@ func TestSecretsStayOutOfTheFile(t *testing.T) {
 		"api-key":     "k-123456",
 		"auth":        "true",
 	})
-	r.FindSecrets(nil)
 	path := filepath.Join(t.TempDir(), File)
 	require.NoError(t, r.Write(path))
 

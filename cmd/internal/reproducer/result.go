@@ -11,6 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -88,7 +89,7 @@ func (r Reproducer) writeIssue(dir string, hit Try, report bugreport.Report) err
 		return err
 	}
 	report.Reproducer = string(file)
-	report.TargetFlags = r.withoutSecrets().Flags["target-flag"]
+	report.TargetFlags = r.Flags["target-flag"]
 	report.Dir, report.Signature = hit.Dir, hit.Hit
 	report.Hits, report.Tries = r.Rate.Hits, r.Rate.Tries
 	report.Necessary = r.Necessary
@@ -98,7 +99,7 @@ func (r Reproducer) writeIssue(dir string, hit Try, report bugreport.Report) err
 		return fmt.Errorf("write %s: %w", bugreport.File, err)
 	}
 	return reports.ReplaceFile(filepath.Join(dir, bugreport.File), func(w io.Writer) error {
-		_, err := io.WriteString(w, r.Mask(text.String()))
+		_, err := io.WriteString(w, secret.Mask(text.String()))
 		return err
 	})
 }

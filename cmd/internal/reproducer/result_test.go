@@ -37,10 +37,8 @@ func TestAHitGetsAnIssue(t *testing.T) {
 
 	const sentence = "at 1s pause leader for 2s"
 	r := Reproducer{
-		Finding: hit.Hit, Flags: Flags{"target-flag": "auth=hunter2"}, Rate: Rate{Hits: 4, Tries: 5},
-		Schedule: &Schedule{Faults: []Step{{sentence: sentence}}},
-	}
-	r.FindSecrets(nil)
+		Finding: hit.Hit, Rate: Rate{Hits: 4, Tries: 5}, Schedule: &Schedule{Faults: []Step{{sentence: sentence}}},
+	}.With(Flags{"target-flag": "auth=hunter2"})
 	require.NoError(t, r.WriteIssue(hit))
 
 	text, err := os.ReadFile(filepath.Join(hit.Dir, bugreport.File))

@@ -144,7 +144,7 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 	case other == "":
 		return try, t.Discard(dir)
 	default:
-		return try, Reproducer{Finding: other, Schedule: r.Schedule, secrets: r.secrets}.With(r.Settings()).Write(path)
+		return try, Reproducer{Finding: other, Schedule: r.Schedule}.With(r.Settings()).Write(path)
 	}
 }
 

@@ -88,6 +88,9 @@ func Has(name string, properties Meaning) bool {
 	return Server&properties != 0
 }
 
+// IsOption reports whether a flag has no row. It is then the option of a target, a fleet or a workload.
+func IsOption(name string) bool { return !slices.Contains(With(^Meaning(0)), name) }
+
 // With returns the sorted names of the flags in the table that have any of the properties.
 func With(properties Meaning) (names []string) {
 	for row, meaning := range table {
@@ -114,4 +117,14 @@ func SplitPairs(text string) ([]string, error) {
 		return []string{text}, nil //nolint:nilerr // a reproducer takes it as one pair, and pflag refuses it
 	}
 	return pairs, nil
+}
+
+// JoinPairs is the inverse of [SplitPairs].
+func JoinPairs(pairs []string) string {
+	if joined := strings.Join(pairs, ","); strings.Count(joined, "=") <= 1 {
+		return joined
+	}
+	var line strings.Builder
+	_ = csv.NewWriter(&line).WriteAll([][]string{pairs}) // a builder cannot fail
+	return strings.TrimSuffix(line.String(), "\n")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
@@ -67,7 +68,11 @@ type sharedValue struct {
 }
 
 func (s *sharedValue) String() string {
-	return cmp.Or(s.values[0].String(), strings.Join(s.given, ","))
+	given := strings.Join(s.given, ",")
+	if secret.HasPlaceholder(given) {
+		return given
+	}
+	return cmp.Or(s.values[0].String(), given)
 }
 func (s *sharedValue) Type() string { return strings.ToLower(s.values[0].Type()) }
 
@@ -75,6 +80,10 @@ func (s *sharedValue) Set(text string) error {
 	s.given = append(s.given, text)
 	if text == "" {
 		s.given = nil
+	}
+	text, err := secret.Reveal(text)
+	if err != nil {
+		return err
 	}
 	for _, v := range s.values {
 		if err := v.Set(text); err != nil {

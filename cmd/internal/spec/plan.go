@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -210,9 +211,17 @@ func (s *Spec) newTarget(t Target) (target.Target, error) {
 	if s.Parts.Targets.IsFile(s.Target) {
 		create = t.Entry.New(flag.NewFlagSet(t.Name, flag.ContinueOnError))
 	}
+	flags := maps.Clone(s.TargetFlags)
+	for name, value := range flags {
+		revealed, err := secret.Reveal(secret.Hide(name, value)) // an error of the target may quote it
+		if err != nil {
+			return nil, fmt.Errorf("--target-flag %s: %w", name, err)
+		}
+		flags[name] = revealed
+	}
 	target, err := create(target.Config{
 		Version:       release(t.Versions[0]), // only the fleet needs the edition
-		OtherVersions: t.Versions[1:], WorkTree: s.Source, Flags: s.TargetFlags, Bugs: s.Bugs,
+		OtherVersions: t.Versions[1:], WorkTree: s.Source, Flags: flags, Bugs: s.Bugs,
 	})
 	if err != nil {
 		return nil, cmp.Or(s.Parts.Targets.UnknownBug(t.Name, s.Bugs), fmt.Errorf("target %s: %w", t.Name, err))

@@ -38,14 +38,15 @@ func (s *Spec) CommandLine(command string, skip ...string) string {
 	return strings.Join(append(words, "--seed", strconv.FormatUint(s.Seed, 10)), " ")
 }
 
-// FlagValue formats a flag's value so that it can be parsed again: lists and maps lose their brackets.
+// FlagValue formats a flag's value so that it can be parsed again: lists and maps lose their brackets. Secrets
+// become placeholders, so no command, record or child process gets them in its text.
 func FlagValue(flag *pflag.Flag) string {
 	v := flag.Value.String()
 	switch flag.Value.Type() {
 	case "stringToString", "stringSlice", "intSlice":
-		return strings.TrimSuffix(strings.TrimPrefix(v, "["), "]")
+		v = strings.TrimSuffix(strings.TrimPrefix(v, "["), "]")
 	}
-	return v
+	return runflag.HideSecrets(flag.Name, v)
 }
 
 // variant returns the given flags that change the system under test, unless they have their defaults. It leaves out

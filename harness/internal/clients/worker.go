@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/features"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/harness/workload"
@@ -242,9 +243,9 @@ func (w *worker) attempt(ctx context.Context, call workload.Call) *workload.Outc
 	case refused:
 		e.Err = refusal.Reason
 	case e.Kind == history.Fail:
-		e.Err, e.Value = err.Error(), nil
+		e.Err, e.Value = secret.Mask(err.Error()), nil
 	case err != nil:
-		e.Err = err.Error()
+		e.Err = secret.Mask(err.Error())
 	case answer.Value != nil && !call.Lasting: // the answer of a watch is not the key's value
 		w.group.seen.Store(call.Key, answer.Value)
 	}

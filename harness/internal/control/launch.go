@@ -13,6 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -102,6 +103,7 @@ func (c *Cluster) launcher(name string, logs func(node string) io.Writer) func(c
 	place.Restarts = true
 	again := specify(place)
 	again.Prepare = spec.Prepare // it is not repeated
+	findSecrets(spec)
 	return func(ctx context.Context) (err error) {
 		s.output = c.tapLog(s, logs(name))
 		if s.node, err = c.Fleet.Launch(ctx, spec, s.output); err != nil {
@@ -124,6 +126,16 @@ func (c *Cluster) launcher(name string, logs func(node string) io.Writer) func(c
 		}
 		r.LaunchAs(again)
 		return nil
+	}
+}
+
+// findSecrets registers the secrets that a node gets, because it may print them.
+func findSecrets(spec node.Spec) {
+	for _, words := range append([][]string{spec.Command, spec.Env}, spec.Prepare...) {
+		secret.FindInArguments(words)
+	}
+	for _, text := range spec.Files {
+		secret.Find(text)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 const (
@@ -59,13 +60,15 @@ func (files Files) Close() (err error) {
 	return nil
 }
 
-// File is a log file of limited size. Its last lines are also kept in memory.
+// File is a log file of limited size, without secrets. Its last lines are also kept in memory.
 type File struct {
 	mu      sync.Mutex
 	file    *os.File
 	room    int
 	tail    []byte
 	midLine bool // the last line is unfinished
+	// held is an unfinished line, which may end within a secret.
+	held []byte
 	// flagError is the line in which the program refused a flag. Its usage text follows, and would fill the tail.
 	flagError string
 	writeErr  error // the error that ended the writing
@@ -74,6 +77,7 @@ type File struct {
 func (f *File) close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.release(len(f.held))
 	return errors.Join(f.writeErr, f.file.Close())
 }
 
@@ -86,6 +90,7 @@ var flagError = regexp.MustCompile(
 func (f *File) Last() (lines []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.release(len(f.held))
 	if f.flagError != "" {
 		return []string{foreign.Clip(f.flagError, MaxQuoted)}
 	}
@@ -103,13 +108,35 @@ func (f *File) Last() (lines []string) {
 func (f *File) Write(p []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if !secret.Any() {
+		f.store(p)
+		return len(p), nil
+	}
+
+	f.held = append(f.held, p...)
+	f.release(bytes.LastIndexByte(f.held, '\n') + 1)
+	if len(f.held) > maxTappedLine {
+		f.release(len(f.held))
+	}
+	return len(p), nil
+}
+
+// release masks and stores the first n held bytes.
+func (f *File) release(n int) {
+	if n > 0 {
+		f.store(secret.Mask(f.held[:n]))
+		f.held = slices.Delete(f.held, 0, n)
+	}
+}
+
+func (f *File) store(p []byte) {
 	if len(f.tail) == 0 {
 		f.flagError = string(flagError.Find(p))
 	}
 	f.tail = append(f.tail, p[max(0, len(p)-tailSize):]...)
 	f.tail = slices.Delete(f.tail, 0, max(0, len(f.tail)-tailSize))
 	if f.room <= 0 || f.writeErr != nil {
-		return len(p), nil
+		return
 	}
 	keep := f.timestamped(p)
 	keep = keep[:min(len(keep), f.room)]
@@ -118,7 +145,6 @@ func (f *File) Write(p []byte) (int, error) {
 		keep = fmt.Appendf(keep, "\n(sunder keeps no more than %d bytes of a node's log)\n", maxSize)
 	}
 	_, f.writeErr = f.file.Write(keep)
-	return len(p), nil
 }
 
 // timestamped adds the time to each line that has none, so that a report can show the lines around a violation.

@@ -10,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 	"github.com/sunder-dev/sunder/harness/internal/traceback"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -35,6 +36,7 @@ func (o *Observer) alarm(node string, line []byte) {
 	if !found {
 		kind, found = target.ParseAlarm(line)
 	}
+	line = secret.Mask(line) // before it is clipped, which could leave half a secret
 
 	o.update(node, func(n *observedNode) {
 		p := &n.alarms

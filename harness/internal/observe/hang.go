@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 	"github.com/sunder-dev/sunder/harness/internal/stacks"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -58,6 +59,7 @@ func (o *Observer) RecordLiveHang(ctx context.Context, cluster *control.Cluster,
 // recordDump marks the stacks of calls that time out at any of the members, because a member may forward a call.
 func (o *Observer) recordDump(name string, hang history.Hang, dump control.StackDump, members []string, dir string) {
 	err := dump.Err
+	dump.Text = secret.Mask(dump.Text)
 	if len(dump.Text) > 0 {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, history.DumpFile(name)), dump.Text, 0o644))
 	} else if err == nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/nodelog"
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
@@ -259,7 +260,7 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 		}
 		o.update(node, func(n *observedNode) { n.lastLogged = time.Now() })
 		o.alarm(node, line)
-		o.outage.logged(node, line)
+		o.outage.logged(node, secret.Mask(line))
 		if bug, ok := programs.Triggered(line); ok {
 			told := history.Told{What: history.ToldBugTriggered, Bug: foreign.Clip(bug, nodelog.MaxQuoted)}
 			o.record.Observed(node, history.FTold, Encode(told))

@@ -7,13 +7,13 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/programs"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // Options say how a cluster is deployed.
@@ -139,10 +139,6 @@ const (
 // MaxValue limits the text of a reported setting.
 const MaxValue = 200
 
-// secretName matches the paths of secrets that are misplaced, or that only a newer server knows.
-var secretName = regexp.MustCompile(
-	`(?i)secret|password|private_key|headers\..*(auth|cookie|key|token)|(^|[._])(tokens?|encrypt$)(\.|$)`)
-
 // Compare lists the settings of a user's file, and what became of them in the file that a server gets. It leaves out
 // the values of the hidden paths, which are secret or differ between members, and the values that were not kept.
 func Compare(given, used Tree, hidden func(path string) bool) (settings []history.Setting) {
@@ -154,13 +150,14 @@ func Compare(given, used Tree, hidden func(path string) bool) (settings []histor
 		case value == "":
 			s.Source = history.Removed
 		case hidden(path):
-		case value == given.Text(path) && secretName.MatchString(path):
+		case value == given.Text(path) && secret.IsNamed(path, value):
+			secret.Add(value)
 			s.Source = history.FromFile
 		case value == given.Text(path):
 			s.Source = history.FromFile
 			fallthrough
 		default:
-			s.Value = foreign.Clip(value, MaxValue)
+			s.Value = foreign.Clip(secret.Redact(value), MaxValue)
 		}
 		settings = append(settings, s)
 	}
