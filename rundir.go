@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -32,13 +33,23 @@ func NewDir(out string, t harness.Test) (string, error) {
 	return MakeDir(filepath.Join(out, fmt.Sprintf("%s-%d", name, t.Seed)))
 }
 
+// runName matches the names that [NewDir] gives.
+var runName = regexp.MustCompile(`^\d{8}T\d{6}\.\d{3}-[^/]*$`)
+
 // LinkLatest points the symbolic link "latest", next to a run directory, to that directory. It ignores errors, because
-// the link is only a convenience.
+// the link is only a convenience. It leaves a user's own file or link of that name alone.
 func LinkLatest(dir string) {
 	out, name := filepath.Split(dir)
+	link := filepath.Join(out, "latest")
+	if _, err := os.Lstat(link); err == nil {
+		if old, _ := os.Readlink(link); !runName.MatchString(old) {
+			return
+		}
+	}
+
 	// Replace the link atomically. If two runs race, either may win.
 	next := filepath.Join(out, "."+name)
-	if os.Symlink(name, next) == nil && os.Rename(next, filepath.Join(out, "latest")) != nil {
+	if os.Symlink(name, next) == nil && os.Rename(next, link) != nil {
 		_ = os.Remove(next)
 	}
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/cmd/internal/memory"
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -149,7 +151,7 @@ search that was killed gets its final result, which includes its last run. With
 				return err
 			}
 			names := checkers.ForHistory(h)
-			if err := check.AppliesTo(names); err != nil {
+			if err := cmp.Or(check.AppliesTo(names), checkReportable(dir, h)); err != nil {
 				return cmdline.Usage(cmd, err)
 			}
 			options := check.Options(cmd.ErrOrStderr())
@@ -184,6 +186,16 @@ search that was killed gets its final result, which includes its last run. With
 	cmd.Flags().Uint32Var(&memoryLimit, "memory-limit", 500, "size of that directory in `MiB`")
 	check.Add(cmd.Flags())
 	return cmd
+}
+
+// checkReportable returns an error if the report of a history would replace a user's file beside it.
+func checkReportable(dir string, h *history.History) error {
+	_, isDescribed := h.Test()
+	isOfRun := isDescribed && exists(filepath.Join(dir, history.TestFile))
+	if _, err := reports.ReadSummary(dir); err == nil || isOfRun {
+		return nil
+	}
+	return outdir.CheckFree(dir, reports.ResultsFile, reports.HTMLFile, reports.PorcupineFile)
 }
 
 // completeNights adds the last run of the killed job in dir to its memory. The next night would do the same, but on

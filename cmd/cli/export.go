@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
@@ -45,6 +46,9 @@ long history is cut to a window, and the page says what was left out.`,
 				return cmdline.Usage(cmd, fmt.Errorf("--format must be edn or porcupine, got %q", format))
 			case format == "edn" && initial != "":
 				return cmdline.Usage(cmd, errors.New("--initial needs --format porcupine"))
+			}
+			if err := outdir.CheckNotInput(out, args[0]); err != nil {
+				return cmdline.Usage(cmd, err)
 			}
 			h, _, err := input.Open(args[0], input.Auto, cmd.ErrOrStderr())
 			if err != nil {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -104,8 +103,7 @@ func jobOf(cmd *cobra.Command, args []string) (job notStarted, ok bool) {
 func isUnused(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	if len(entries) == 1 {
-		text, _ := os.ReadFile(filepath.Join(dir, reports.JUnitFile)) // it may be another file
-		return bytes.Contains(text, []byte(`classname="`+record.StartClass+`"`))
+		return record.SaysNotStarted(dir)
 	}
 	return len(entries) == 0 && (err == nil || errors.Is(err, os.ErrNotExist))
 }

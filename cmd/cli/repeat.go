@@ -23,6 +23,7 @@ type repeatFlags struct {
 	out, finding, fleet, hosts string
 	tries                      int
 	bisect, onlyMeasure        bool
+	allowed                    []string
 	// persistent says that the user has chosen the number of tries.
 	persistent bool
 	// servers has the values of each of [serverFlags].
@@ -49,11 +50,12 @@ func newRepeatCommand(a app) *cobra.Command {
 reproduced, with the chance that this is luck; or cannot tell, with the reason.
 
 Each --target, --source, --program and --image names a server, and each server
-gets an answer. The default is the reproducer's own server. That may be any
-program, so read a reproducer from a stranger first, or name your own server.
+gets an answer. The default is the reproducer's own server. If that is a program
+which you have never run with sunder, you must name it with --allow.
 
-Exit codes: 1 if any server has the bug; else 2 if that is unknown for one; else
-0. With --bisect, 125 replaces 2, so that git skips the commit.`,
+Exit codes: 1 if a try was invalid, through this bug or another; else 2 if the
+answer is unknown for a server; else 0. With --bisect, only this bug gives 1, and
+125 replaces the other failures, so that git skips the commit.`,
 		Example: `  sunder repeat reproducer.yaml --source ~/etcd
   sunder repeat reproducer.yaml --target etcd@v3.5.35 --target etcd@v3.6.16
   git bisect run sunder repeat ../reproducer.yaml --source . --bisect`,
@@ -71,6 +73,7 @@ Exit codes: 1 if any server has the bug; else 2 if that is unknown for one; else
 	flags.BoolVar(&f.onlyMeasure, "measure", false,
 		"measure the rate on a server with the bug, in 5 tries or --tries, and write the reproducer with it into --out")
 	flags.StringVar(&f.hosts, "hosts", "", "run the nodes on the hosts that this `file` lists")
+	flags.StringArrayVar(&f.allowed, "allow", nil, allowUsage)
 	flags.BoolVar(&f.bisect, "bisect", false, "use the exit codes of 'git bisect run'")
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/repeat-<time>)")
 	return cmd
@@ -83,9 +86,13 @@ func (f *repeatFlags) run(cmd *cobra.Command, path string) error {
 	if err != nil {
 		return err
 	}
-	servers, err := f.chooseServers(ctx, own)
+	var outputs []string
+	if f.onlyMeasure {
+		outputs = []string{reproducer.File}
+	}
+	servers, err := f.chooseServers(ctx, path, own)
 	if err == nil {
-		f.out, err = makeOut(f.out, "repeat")
+		f.out, err = makeOut(f.out, "repeat", outputs...)
 	}
 	if err != nil {
 		return cmdline.Usage(cmd, err)
@@ -94,9 +101,6 @@ func (f *repeatFlags) run(cmd *cobra.Command, path string) error {
 		defer func() { _ = os.Remove(f.out) }() // only if it is empty
 	}
 
-	if servers[0].isOwn {
-		sayStarts(say, own[0])
-	}
 	if f.onlyMeasure {
 		return f.writeRate(cmd, own[0], servers[0])
 	}
@@ -147,12 +151,6 @@ func (f *repeatFlags) open(cmd *cobra.Command, path string) ([]reproducer.Reprod
 	return []reproducer.Reproducer{r}, nil
 }
 
-func sayStarts(w io.Writer, r reproducer.Reproducer) {
-	if starts := r.Starts(); starts != nil {
-		fmt.Fprintln(w, console.OneLine(fmt.Sprintf("The reproducer starts %s.", prose.List(starts))))
-	}
-}
-
 // repeat builds one server, and tries it. It also returns the other findings of its tries.
 func (f *repeatFlags) repeat(
 	ctx context.Context, s subject, reference reference, say io.Writer,
@@ -170,7 +168,7 @@ func (f *repeatFlags) repeat(
 	}
 	answer, err := t.Repeat(ctx, ways, f.tries, measure)
 	if err == nil {
-		answer, err = f.confirm(ctx, &t, s, answer)
+		answer, err = f.confirm(ctx, &t, s, reference.own[0], answer)
 	}
 	if answer.Verdict == reproducer.Reproduced {
 		if !s.isOwn { // its rate is not of this server
@@ -185,15 +183,14 @@ func (f *repeatFlags) repeat(
 
 // confirm takes back an answer that has another explanation.
 func (f *repeatFlags) confirm(
-	ctx context.Context, t *reproducer.Tester, s subject, a reproducer.Answer,
+	ctx context.Context, t *reproducer.Tester, s subject, own reproducer.Reproducer, a reproducer.Answer,
 ) (reproducer.Answer, error) {
 	cannotTell := reproducer.Answer{Verdict: reproducer.CannotTell}
-	isUnchanged := s.isOwn && s.ways[0].Starts() == nil // a release, or a planted bug
 
 	switch {
-	case a.Verdict == reproducer.NotReproduced && isUnchanged:
+	case a.Verdict == reproducer.NotReproduced && t.HasServerOf(ctx, s.ways[0], own):
 		cannotTell.Why = prose.Count(a.Clean, "clean run") + " of the server that had the bug, so the reproducer " +
-			"does not work here; to test another server, name it"
+			"does not work here; to test a fix, name another server"
 		return cannotTell, nil
 	case a.Verdict == reproducer.Reproduced && f.bisect:
 		control, doubtful, err := t.Control(ctx, a.Way)
@@ -220,8 +217,10 @@ func (f *repeatFlags) exitOf(verdicts map[reproducer.Verdict]bool) error {
 	switch {
 	case verdicts[reproducer.Reproduced]:
 		return cmdline.ExitCode(child.Invalid)
-	case verdicts[reproducer.CannotTell] && f.bisect:
+	case f.bisect && !verdicts[reproducer.NotReproduced]:
 		return cmdline.ExitCode(skipCommit)
+	case verdicts[reproducer.OtherViolation]:
+		return cmdline.ExitCode(child.Invalid)
 	case verdicts[reproducer.CannotTell]:
 		return cmdline.ExitCode(child.Unknown)
 	}

@@ -97,8 +97,8 @@ func (r reference) choose(ctx context.Context, s subject, fleet, scratch string)
 		fmt.Fprintln(r.say, "Measuring how often it shows at the bad commit.")
 	case s.isOwn:
 		return nil, nil
-	case r.own[0].Starts() != nil:
-		return nil, fmt.Errorf("that would start %s, which you have not named", prose.List(r.own[0].Starts()))
+	case r.own[0].Starts() != nil: // the user may have applied the fix to it
+		return nil, fmt.Errorf("%s may no longer have the bug", prose.List(r.own[0].Starts()))
 	default:
 		fmt.Fprintln(r.say, "Measuring how often it shows in the reproducer's own server.")
 	}

@@ -27,7 +27,9 @@ type subject struct {
 }
 
 // chooseServers validates the flags, and returns the servers that they name.
-func (f *repeatFlags) chooseServers(ctx context.Context, own []reproducer.Reproducer) (all []subject, err error) {
+func (f *repeatFlags) chooseServers(
+	ctx context.Context, path string, own []reproducer.Reproducer,
+) (all []subject, err error) {
 	r := own[0]
 	for _, flag := range serverFlags {
 		for _, value := range *f.servers[flag[0]] {
@@ -62,10 +64,27 @@ func (f *repeatFlags) chooseServers(ctx context.Context, own []reproducer.Reprod
 	case (f.bisect || f.onlyMeasure) && len(all) > 1:
 		return nil, errors.New("--bisect judges one server, and --measure tries one; name at most one")
 	}
+	for _, s := range all { // first, because planning a run already reads its tree
+		if err := checkAllowed(path, s.ways[0].Settings(), f.named(r)); err != nil {
+			return nil, err
+		}
+	}
 	if err := f.validate(r, all[0].ways[0]); err != nil || !f.bisect {
 		return all, err
 	}
 	return all, f.checkBisected(ctx, all[0])
+}
+
+// named returns the unconfined settings that the command line names, and those of a reproducer of the user's own.
+func (f *repeatFlags) named(r reproducer.Reproducer) []string {
+	named := append(slices.Clone(f.allowed), r.Settings().Trusted()...)
+	named = append(named, "hosts="+f.hosts)
+	for flag, values := range f.servers {
+		for _, value := range *values {
+			named = append(named, reproducer.Flags{flag: value}.Unconfined()...)
+		}
+	}
+	return named
 }
 
 // on returns some ways on the server that some flags name, and on the fleet and the hosts of the command line.

@@ -71,6 +71,8 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		return describePlan(cmd.OutOrStdout(), p)
 	}
 
+	f.changed(p.Test.About.Options).Trust()
+
 	pin, err := p.Source.Pin(cmd.Context(), cmd.ErrOrStderr())
 	if err != nil {
 		return err

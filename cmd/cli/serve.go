@@ -28,6 +28,9 @@ func newServeCommand() *cobra.Command {
 and the progress of running tests. If 'sunder up' is running, open the printed
 address with its token to inject faults by clicking links and nodes.
 
+Other users of this machine see nothing without that token. Except on Linux, you
+need it too: open the printed address, or send it in the header X-Sunder-Token.
+
 Routes for programs:
   /api/runs/RUN/events?from=12.4&to=13.1&key=r1.0   up to 10,000 JSON lines
   /api/runs/RUN/zip                                 the run as an archive

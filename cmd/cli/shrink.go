@@ -26,6 +26,7 @@ type shrinkFlags struct {
 	tries, need  int
 	budget       time.Duration
 	out, finding string
+	allowed      []string
 }
 
 func newShrinkCommand(a app) *cobra.Command {
@@ -39,7 +40,7 @@ measure the result on fresh tries.
 
 The output directory gets reproducer.yaml, for 'sunder repeat' and for suites,
 and issue.md, a report for the server's maintainers. After Ctrl-C, they describe
-the best reproducer so far.`,
+the best reproducer so far. A directory that already has them is refused.`,
 		Example: `  sunder shrink runs/latest
   sunder shrink runs/latest --time-budget 20m --finding linear/stale-read`,
 		Args: cmdline.Arguments(cobra.ExactArgs(1)),
@@ -50,6 +51,7 @@ the best reproducer so far.`,
 	flags.StringVar(&f.finding, "finding", "", findingUsage)
 	flags.IntVar(&f.tries, "tries", reproducer.DefaultTries, "most tries of each candidate")
 	flags.IntVar(&f.need, "need", reproducer.DefaultNeed, "number of those that must show the finding")
+	flags.StringArrayVar(&f.allowed, "allow", nil, allowUsage)
 	flags.StringVarP(&f.out, "out", "o", "", "`directory` for results (default runs/shrink-<time>)")
 	return cmd
 }
@@ -71,7 +73,13 @@ func (f *shrinkFlags) run(cmd *cobra.Command, dir string) error {
 	if err != nil {
 		return err
 	}
-	if f.out, err = makeOut(f.out, "shrink"); err != nil {
+	if seeded.Flags["attach"] != "" {
+		return cmdline.Usage(cmd, reproducer.ErrAttached)
+	}
+	if err := checkAllowed(dir, seeded.Settings(), f.allowed); err != nil {
+		return cmdline.Usage(cmd, err)
+	}
+	if f.out, err = makeOut(f.out, "shrink", reproducer.File, bugreport.File); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
 

@@ -160,7 +160,7 @@ func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
 	return []string{r.Finding}, r.Conditions()
 }
 
-// describeReproducers says what the reproducers of some test cases start, and warns of those that may be weakened.
+// describeReproducers warns of the reproducers that some test cases may weaken.
 func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell) {
 	described := map[string]bool{}
 	for _, c := range cells {
@@ -176,9 +176,6 @@ func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell)
 		}
 		if r.Nemesis != "" || !slices.Contains([]string{"mix", "(default)"}, c.Nemesis) {
 			run["nemesis"] = c.Nemesis
-		}
-		if starts := r.With(run).Starts(); starts != nil && slices.Equal(starts, r.Starts()) {
-			sayStarts(f.progress(cmd), r)
 		}
 
 		if doubts := r.Doubts(run); doubts != nil {

@@ -3,6 +3,8 @@ package cli
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"debug/buildinfo"
 	"fmt"
 	"io"
 	"os"
@@ -21,10 +23,13 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -66,6 +71,21 @@ func (a app) openRun(cmd *cobra.Command, dir, finding string) (_ *reproducer.Run
 	return run, r, nil
 }
 
+const allowUsage = "let a file from elsewhere use a program, host or server flag, given as `flag=value`"
+
+// checkAllowed returns an error if the settings of a user's file are unconfined, and the user has not named them.
+func checkAllowed(path string, settings reproducer.Flags, allowed []string) error {
+	var flags []string
+	for _, setting := range settings.Unnamed(allowed) {
+		flags = append(flags, "--allow "+child.Quote(setting))
+	}
+	if flags == nil {
+		return nil
+	}
+	return fmt.Errorf("%s has settings that you have not run before, and with which it could start any program, reach "+
+		"another host or write outside its run. If you trust them, add:\n%s", path, strings.Join(flags, "\n"))
+}
+
 // changed returns the options of a run that differ from the defaults, and those that shrinking may reduce.
 func (a app) changed(options map[string]string) reproducer.Flags {
 	flags := reproducer.Flags{}
@@ -96,7 +116,7 @@ func (a app) applies() func(flag, workloads string) bool {
 // shrinker returns a shrinker with the default settings, which lacks a runner.
 func (a app) shrinker() reproducer.Shrinker {
 	return reproducer.Shrinker{
-		Check: a.checkTry, Applies: a.applies(),
+		Check: a.checkTry, Identify: a.identifyServer, Applies: a.applies(),
 		Budget: reproducer.DefaultBudget, Tries: reproducer.DefaultTries, Need: reproducer.DefaultNeed,
 	}
 }
@@ -122,11 +142,36 @@ func (a app) checkTry(args []string) (needs []string, err error) {
 	return needs, nil
 }
 
+// identifyServer implements [reproducer.Tester].Identify. It sees all of a release, a working tree and a compiled program.
+func (a app) identifyServer(ctx context.Context, args []string) string {
+	test, planned := a.describe(args)
+	facts, err := a.tested(ctx, args, io.Discard)
+	options := test.About.Options
+	if !planned || err != nil || options["image"] != "" || a.targets().IsFile(options["target"]) {
+		return ""
+	}
+	for _, program := range programs.SplitPaths(options["program"]) {
+		if _, err := buildinfo.ReadFile(program); err != nil { // a script can start code that sunder does not see
+			return ""
+		}
+	}
+
+	var server []string
+	for key, hash := range facts {
+		kind, _, _ := strings.Cut(key, " ")
+		if runflag.Has(kind, runflag.Program) {
+			server = append(server, hash)
+		}
+	}
+	slices.Sort(server)
+	return fmt.Sprintf("sum%.5x", sha256.Sum256(fmt.Appendf(nil, "%q %q", server, options["bug"])))
+}
+
 // tester builds the server of a reproducer, and returns a tester whose runs go into the directory out.
 func (a app) tester(
 	ctx context.Context, r reproducer.Reproducer, out string, say io.Writer,
 ) (reproducer.Tester, error) {
-	t := reproducer.Tester{Runner: tryRunner{a, out}, Check: a.checkTry}
+	t := reproducer.Tester{Runner: tryRunner{a, out}, Check: a.checkTry, Identify: a.identifyServer}
 	t.Say = func(format string, args ...any) { fmt.Fprintln(say, console.OneLine(fmt.Sprintf(format, args...))) }
 
 	err := r.WithDraft(func(args []string) error {
@@ -165,19 +210,19 @@ func (r tryRunner) Run(ctx context.Context, dir string, args []string) (child.En
 }
 
 func (r tryRunner) Discard(dir string) error {
-	_ = os.Remove(filepath.Join(r.out, "latest")) // the run's link, if it could make one
+	outdir.Unlink(dir)
 	return os.RemoveAll(dir)
 }
 
-// makeOut creates the output directory of a command, and returns its path.
-func makeOut(given, command string) (string, error) {
+// makeOut creates the output directory of a command that writes some files, and returns its path.
+func makeOut(given, command string, files ...string) (string, error) {
 	out := cmp.Or(given, filepath.Join(sunder.DefaultOut, command+"-"+time.Now().UTC().Format("20060102T150405.000")))
-	return out, os.MkdirAll(out, 0o755)
+	return out, cmp.Or(outdir.CheckFree(out, files...), os.MkdirAll(out, 0o755))
 }
 
 func printOthers(w io.Writer, others map[string]string) {
 	for _, signature := range sorted(others) {
 		report := filepath.Join(others[signature], reports.HTMLFile)
-		fmt.Fprintln(w, console.OneLine(fmt.Sprintf("another finding, which does not count: %s in %s", signature, report)))
+		fmt.Fprintln(w, console.OneLine(fmt.Sprintf("another finding: %s in %s", signature, report)))
 	}
 }

@@ -7,12 +7,14 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/cmd/internal/revision"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // addReproducer fills in the fields that an entry leaves to its reproducer, and returns its flags with the entry's own.
-// common has those of the suite.
-func (e *entry) addReproducer(rules Rules, common, own reproducer.Flags) (map[string]string, error) {
+// common has those of the suite, whose file is at a path.
+func (e *entry) addReproducer(path string, rules Rules, common, own reproducer.Flags) (map[string]string, error) {
 	file, err := reproducer.ReadChecked(e.Reproducer, rules.Flag, rules.Expect)
 	if err != nil {
 		return nil, err
@@ -45,6 +47,15 @@ func (e *entry) addReproducer(rules Rules, common, own reproducer.Flags) (map[st
 	}
 	if err != nil {
 		return nil, err
+	}
+
+	named := slices.Concat(file.Settings().Trusted(), common.Unconfined(), own.Unconfined())
+	for _, target := range e.Target {
+		named = append(named, reproducer.Flags{"target": target}.Unconfined()...)
+	}
+	if unnamed := r.Settings().Unnamed(named); len(unnamed) > 0 && !revision.TracksBoth(path, e.Reproducer) {
+		return nil, fmt.Errorf("it could start any program, reach another host or write outside its run, with %s; "+
+			"if you trust it, name that in the entry, or commit it to the suite's repository", prose.List(unnamed))
 	}
 
 	flags := r.RunFlags(e.Reproducer).Merge(own)

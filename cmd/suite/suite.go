@@ -225,7 +225,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 				return nil, wrong(path+".name", err)
 			}
 			f.Runs[i].Name = e.Name // later entries must not take it
-			if own, err = e.addReproducer(rules, common, own); err != nil {
+			if own, err = e.addReproducer(name, rules, common, own); err != nil {
 				return nil, wrong(path+".reproducer", err)
 			}
 		}

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"crypto/subtle"
 	"embed"
 	"encoding/json"
 	"errors"
@@ -56,7 +55,7 @@ func (s Server) handle(mux *http.ServeMux) {
 		_, _ = w.Write(state) // the client may have gone
 	})
 	mux.HandleFunc("POST /api/runs/{run}/do", func(w http.ResponseWriter, r *http.Request) {
-		if s.Token == "" || subtle.ConstantTimeCompare([]byte(r.Header.Get(tokenHeader)), []byte(s.Token)) != 1 {
+		if !s.isToken(r.Header.Get(tokenHeader)) {
 			http.Error(w, "the token is missing or wrong; open the address that 'sunder serve' printed", http.StatusForbidden)
 			return
 		}

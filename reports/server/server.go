@@ -32,7 +32,7 @@ type Server struct {
 	Dir string
 	// Hands returns the controls of a run's live cluster, given the name of its directory. It may be nil.
 	Hands func(run string) Hands
-	// Token authorizes fault injection. If it is empty, no faults can be injected.
+	// Token authorizes fault injection, and the requests of other users. If it is empty, neither is possible.
 	Token string
 	// Interval is how often live progress is sent; 0 means every second.
 	Interval time.Duration
@@ -71,7 +71,7 @@ func (s Server) Handler() (http.Handler, error) {
 	mux.HandleFunc("GET /api/runs/{run}/events", func(w http.ResponseWriter, r *http.Request) { events(root.FS(), w, r) })
 	mux.HandleFunc("GET /api/runs/{run}/zip", func(w http.ResponseWriter, r *http.Request) { archive(root.FS(), w, r) })
 	mux.Handle("GET /", harmless(http.FileServerFS(root.FS())))
-	return loopbackOnly(mux), nil
+	return loopbackOnly(s.ownerOnly(mux)), nil
 }
 
 // memoryPage returns the page of a directory that remembers nights. It is always current, and lists no runs.

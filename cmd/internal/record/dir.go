@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -70,9 +71,12 @@ func Open(ctx context.Context, sys System, path string) (*Dir, error) {
 	}
 	d := &Dir{Path: path, System: sys, unlock: unlock}
 	if Exists(path) {
-		if d.record, err = Load(ctx, sys, path); err != nil {
-			return nil, errors.Join(err, unlock())
-		}
+		d.record, err = Load(ctx, sys, path)
+	} else {
+		err = checkFree(path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, unlock())
 	}
 	return d, nil
 }
@@ -360,7 +364,7 @@ func (d *Dir) Discard(a Attempt) error {
 	if err := d.System.Remove(dir); err != nil {
 		return err
 	}
-	_ = os.Remove(filepath.Join(filepath.Dir(dir), "latest")) // the run's link, if it could make one
+	outdir.Unlink(dir)
 	a.Dir = ""
 	return d.add(entry{Attempt: &a})
 }

@@ -1,14 +1,17 @@
 package record
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -43,6 +46,21 @@ func (d *Dir) outputs() []output {
 		all = append(all, output{SearchPageFile, d.SearchPage})
 	}
 	return all
+}
+
+// checkFree returns an error if a directory without a job has a file that an output would replace. A user's index stays.
+func checkFree(dir string) error {
+	names := []string{reports.SummaryFile, SearchPageFile}
+	if !SaysNotStarted(dir) {
+		names = append(names, reports.JUnitFile)
+	}
+	return outdir.CheckFree(dir, names...)
+}
+
+// SaysNotStarted reports whether a directory has the JUnit file of a job that could not start.
+func SaysNotStarted(dir string) bool {
+	text, _ := os.ReadFile(filepath.Join(dir, reports.JUnitFile)) // there may be none
+	return bytes.Contains(text, []byte(`classname="`+StartClass+`"`))
 }
 
 // withdraw removes the outputs.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/sunder-dev/sunder/harness/prose"
 )
@@ -20,6 +21,8 @@ const (
 	Reproduced    Verdict = "reproduced"
 	NotReproduced Verdict = "not reproduced"
 	CannotTell    Verdict = "cannot tell"
+	// OtherViolation says that no try showed the bug, but one was invalid. A bad fix may trade one bug for another.
+	OtherViolation Verdict = "another violation"
 )
 
 // An Answer is a verdict with its evidence.
@@ -27,7 +30,7 @@ type Answer struct {
 	Verdict Verdict
 	// Why is a clause that follows the verdict.
 	Why string
-	// Dir is the run that has reproduced the finding, or the last inconclusive one if that has a report.
+	// Dir is the run that has shown the finding or another, or else the last inconclusive one if that has a report.
 	Dir string
 	// Hit is the try that has reproduced it, and Way the reproducer of that try.
 	Hit Try
@@ -46,6 +49,15 @@ func (a Answer) String() string { return string(a.Verdict) + ": " + a.Why }
 func (t *Tester) Repeat(
 	ctx context.Context, ways []Reproducer, most int, measure func(fleet string) (Rate, error),
 ) (a Answer, err error) {
+	var invalid []Try
+	defer func() {
+		if a.Verdict != Reproduced && invalid != nil {
+			a.Verdict = OtherViolation
+			a.Why = fmt.Sprintf("no try showed the bug, but %d found %s", len(invalid), prose.List(invalid[0].found))
+			a.Dir = invalid[0].Dir
+		}
+	}()
+
 	rate := ways[0].Rate
 	a.Verdict = CannotTell
 	inconclusive := 0
@@ -62,6 +74,9 @@ func (t *Tester) Repeat(
 			return a, err
 		}
 		t.say("try %d: %s", n, try)
+		if len(try.found) > 0 {
+			invalid = append(invalid, try)
+		}
 
 		inconclusive++
 		if try.Blind == "" {
@@ -125,6 +140,27 @@ func (a *Answer) conclude(rate Rate, last Try) {
 			"above %.0f %% of the tries, and more tries rule out lower ones",
 			clean, rate, 100*a.Luck, math.Ceil(100*highestRate(a.Clean)))
 	}
+}
+
+// HasServerOf reports whether a reproducer tests the very server on which another has shown its bug.
+func (t *Tester) HasServerOf(ctx context.Context, r, own Reproducer) bool {
+	tested := t.identify(ctx, r, t.Pin)
+	if own.Starts() != nil { // it may have been changed since
+		return tested != "" && tested == own.Rate.Server
+	}
+	if r.Starts() != nil {
+		return false
+	}
+	sameName := r.Target == own.Target && r.Flags["bug"] == own.Flags["bug"]
+	return sameName || tested != "" && tested == t.identify(ctx, own, nil)
+}
+
+// identify returns the fingerprint of a reproducer's server, or "".
+func (t *Tester) identify(ctx context.Context, r Reproducer, pin []string) string {
+	if t.Identify == nil {
+		return ""
+	}
+	return t.Identify(ctx, slices.Concat(r.Settings().Args(), pin))
 }
 
 // Control makes a few tries without the faults of a reproducer, and returns the first that is a hit or has no verdict.

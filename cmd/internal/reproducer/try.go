@@ -33,6 +33,8 @@ type Tester struct {
 	Pin []string
 	// Check, if set, validates the arguments of a run, and returns [Reproducer].Needs.
 	Check func(args []string) (needs []string, err error)
+	// Identify, if set, returns a fingerprint of a run's server, or "" if sunder cannot see all of that.
+	Identify func(ctx context.Context, args []string) string
 	// Exact counts only the very signature of a finding, and not all that are [signature.Related].
 	Exact bool
 	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.
@@ -163,6 +165,9 @@ func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
 	if verdict == checking.Invalid { // a violation counts however the run ended
 		try.Hit = t.hitIn(*s, r.Finding)
 		try.found = s.Signatures
+		if len(try.found) == 0 {
+			try.found = s.Violated
+		}
 	}
 	try.Judged = try.Hit != "" || agrees && end.Trouble == ""
 	try.Refused = end.Code == child.Usage

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // readOnly are the settings that keep git from writing a shared index into the repository, and from running its hooks
@@ -20,6 +21,20 @@ var readOnly = []string{"-c", "core.splitIndex=false", "-c", "core.hooksPath=" +
 func Top(ctx context.Context, dir string) string {
 	out, _ := exec.CommandContext(ctx, "git", "-C", dir, "rev-parse", "--show-toplevel").Output() // empty after an error
 	return strings.TrimSuffix(string(out), "\n")
+}
+
+// TracksBoth reports whether one repository has committed two files, and the second as it is now.
+func TracksBoth(first, second string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	first, _ = filepath.Abs(first) // without a working directory, git finds neither
+	second, _ = filepath.Abs(second)
+	succeeds := func(args ...string) bool {
+		args = slices.Concat(readOnly, []string{"--literal-pathspecs", "-C", filepath.Dir(first)}, args)
+		return exec.CommandContext(ctx, "git", args...).Run() == nil
+	}
+	return succeeds("ls-files", "--error-unmatch", "--", first, second) &&
+		succeeds("--no-optional-locks", "diff", "--quiet", "--no-ext-diff", "HEAD", "--", second)
 }
 
 // Export writes the files of a revision below scratch, an absolute path. dir is any directory of the working tree, and

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder"
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -51,6 +52,11 @@ func (f *Flags) begin(
 // resume loads the score in the output directory. The result is empty if there is none.
 func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned) (scorerecord.Scores, error) {
 	s, err := scorerecord.Read(f.System, f.out)
+	if !s.HasBegun() {
+		if err := outdir.CheckFree(f.out, score.File, score.HTMLFile); err != nil {
+			return s, err
+		}
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return s, nil

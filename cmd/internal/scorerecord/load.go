@@ -41,6 +41,16 @@ func Read(sys record.System, path string) (Scores, error) {
 	return s, nil
 }
 
+// HasBegun reports whether the directory is that of a score, even if its file is lost. It then still has its runs.
+func (s Scores) HasBegun() bool {
+	stored, _ := score.Read(filepath.Join(s.Path, score.File)) // a newer one has its version
+	names, _ := record.Subdirs(s.Path)
+	return stored.Schema != 0 || len(stored.Runs) > 0 || slices.ContainsFunc(names, func(name string) bool {
+		dir := filepath.Join(s.Path, name)
+		return record.Exists(dir) || exists(filepath.Join(dir, history.TestFile)) || exists(filepath.Join(dir, reports.ResultsFile))
+	})
+}
+
 // Described reports whether the score's target, time limit and revision are known. They are lost with its file.
 func (s Scores) Described() bool { return s.Schema != 0 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +18,9 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/harness/failpoint"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -35,6 +38,9 @@ func (s Search) open(ctx context.Context) (_ *state, damage, err error) {
 		return nil, nil, err
 	}
 	l, damage, err := s.readLedger(d.Record())
+	if _, missing := os.Stat(filepath.Join(s.Out, failpoint.ProfileFile)); missing != nil && err == nil {
+		err = outdir.CheckFree(s.Out, coverage.File) // a search writes it after its own counts
+	}
 	if err != nil {
 		return nil, nil, errors.Join(err, d.Close())
 	}
