@@ -38,15 +38,19 @@ func TestRepeat(t *testing.T) {
 	unmeasured := writeFile(t, "r.yaml", untilItShows+"nemesis: none")
 	measured := measuredFile(t, uncheckedCAS+"nemesis: none")
 	idle := measuredFile(t, uncheckedCAS+`schedule: {faults: ["when behind:100000000 kill n1 for 100ms"]}`)
+	neverHadIt := measuredFile(t, strings.Replace(uncheckedCAS, "bug: cas-unchecked, ", "", 1)+"nemesis: none")
+	otherBug := measuredFile(t, strings.NewReplacer("linear/lost-update", "log/panic", "1s", "3s").Replace(uncheckedCAS)+"nemesis: none")
 	for name, c := range map[string]struct {
 		file, flags string
 		code        int
 		says        string
 	}{
-		"reproduced":     {unmeasured, "", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
-		"not reproduced": {measured, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
-		"too few tries":  {measured, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
-		"an idle step":   {idle, "--target raft --tries 1", child.Unknown, "acted in 0 of 1 round"},
+		"reproduced":      {unmeasured, "", child.Invalid, "cas-unchecked: reproduced: try 1 showed linear/"},
+		"not reproduced":  {measured, "--target raft", child.Valid, "raft: not reproduced: 5 clean runs, against hits in 5 of 5"},
+		"too few tries":   {measured, "--target raft --tries 1", child.Unknown, "cannot tell: 1 clean run, but 5 are needed"},
+		"the same server": {neverHadIt, "--target raft", child.Unknown, "5 clean runs of the server that had the bug"},
+		"another bug":     {otherBug, "--tries 2", child.Invalid, "another violation: no try showed the bug, but"},
+		"an idle step":    {idle, "--target raft --tries 1", child.Unknown, "acted in 0 of 1 round"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			clitest.Parallel(t)
@@ -93,12 +97,11 @@ func TestANamedServerStartsNoProgramOfTheReproducer(t *testing.T) {
 
 	code, _, stderr := typed(t, "repeat", file, "--target", "raft", "--tries", "1", "-o", t.TempDir())
 	require.Equal(t, child.Unknown, code, stderr)
-	require.Contains(t, stderr, "which you have not named")
+	require.Contains(t, stderr, "may no longer have the bug")
 	require.NoFileExists(t, marker)
 
-	suite := writeFile(t, "s.yaml", fmt.Sprintf("flags: {roam: true}\nruns: [{name: r, reproducer: %q}]", file))
+	suite := writeFile(t, "s.yaml", fmt.Sprintf("flags: {roam: true}\nruns: [{name: r, reproducer: %q, target: raft}]", file))
 	_, _, stderr = typed(t, "suite", suite, "--list", "--time-limit", "500ms")
-	require.Contains(t, stderr, "The reproducer starts the program "+program)
 	require.Contains(t, stderr, "differs from its reproducer in --roam and --time-limit")
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 )
 
 // uncheckedCAS is the reproducer of a planted bug that shows at once. Its time limit is for tries that must be clean.
@@ -51,4 +53,23 @@ func TestRepeatRefusesBadInput(t *testing.T) {
 	}
 	requireExit(t, child.Usage, "repeat", filepath.Join(t.TempDir(), "missing.yaml"))
 	requireExit(t, child.Usage, "repeat", recorded(t, "raft-valid"))
+}
+
+func TestAServerIsRecognizedUnderAnyName(t *testing.T) {
+	a := app{Catalogue: Default()}
+	tester := reproducer.Tester{Identify: a.identifyServer}
+	on := func(flags reproducer.Flags) reproducer.Reproducer { return reproducer.Reproducer{}.With(flags) }
+	release := on(reproducer.Flags{"target": "etcd@" + a.Targets["etcd"].Version})
+
+	require.True(t, tester.HasServerOf(t.Context(), on(reproducer.Flags{"target": "etcd"}), release))
+	require.False(t, tester.HasServerOf(t.Context(), on(reproducer.Flags{"target": "etcd@v3.5.35"}), release))
+
+	// A fix may replace a program in place, so only its content counts.
+	self, err := os.Executable()
+	require.NoError(t, err)
+	program := on(reproducer.Flags{"target": "etcd", "program": self})
+	require.False(t, tester.HasServerOf(t.Context(), program, program))
+	program.Rate.Server = a.identifyServer(t.Context(), program.Settings().Args())
+	require.True(t, tester.HasServerOf(t.Context(), program, program))
+	require.False(t, tester.HasServerOf(t.Context(), release, program))
 }

@@ -84,10 +84,11 @@ func TestServedFilesAreHarmless(t *testing.T) {
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(run, name)), 0o755))
 		require.NoError(t, os.WriteFile(filepath.Join(run, name), []byte("<script>1</script>"), 0o644))
 	}
-	handler, err := Server{Dir: dir}.Handler()
+	handler, err := Server{Dir: dir, Token: "t"}.Handler()
 	require.NoError(t, err)
 	get := func(path string) http.Header {
 		r := httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil)
+		r.Header.Set(tokenHeader, "t")
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, r)
 		require.Equal(t, http.StatusOK, w.Code, path)
@@ -145,11 +146,12 @@ func TestTheServerWritesNothing(t *testing.T) {
 
 // Only loopback Host headers are accepted, which prevents DNS rebinding.
 func TestServerAnswersToLoopbackOnly(t *testing.T) {
-	handler, err := Server{Dir: t.TempDir()}.Handler()
+	handler, err := Server{Dir: t.TempDir(), Token: "t"}.Handler()
 	require.NoError(t, err)
 	for host, want := range map[string]int{"127.0.0.1:80": 200, "localhost": 200, "[::1]:80": 200, "evil.example:80": 403, "10.0.0.1": 403, "": 403} {
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Host = host
+		r.Header.Set(tokenHeader, "t")
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, r)
 		require.Equal(t, want, w.Code, host)

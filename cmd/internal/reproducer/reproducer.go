@@ -48,7 +48,7 @@ type Reproducer struct {
 	Workload string `yaml:"workload,omitempty"`
 	Nemesis  string `yaml:"nemesis,omitempty"`
 	Seed     Word   `yaml:"seed,omitempty"`
-	// Flags are other flags of "sunder run", without their dashes. No setting is randomized. A value that may be secret
+	// Flags are other flags of "sunder run", without their dashes. No setting is randomized. A secret
 	// is written as "${SUNDER_SECRET_NAME}", and read from that environment variable. A list repeats a flag. There may be
 	// 200 flags, each of up to 64 KiB or 100 files. "hosts" and "attach" are never used.
 	Flags Flags `yaml:"flags,omitempty"`

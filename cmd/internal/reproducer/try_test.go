@@ -104,7 +104,8 @@ func TestRepeat(t *testing.T) {
 		"one blind try":   {Rate{Hits: 5, Tries: 5}, []child.Ended{idleStep, clean(nil)}, "not reproduced: 5 clean", 6},
 		"an idle step":    {Rate{Hits: 5, Tries: 5}, []child.Ended{idleStep}, "cannot tell: step 1 acted in 0", 3},
 		"tolerated":       {Rate{Hits: 5, Tries: 5}, []child.Ended{tolerated}, "cannot tell: the run showed", 3},
-		"a shorter load":  {Rate{Hits: 5, Tries: 5}, []child.Ended{cut}, "cannot tell: the run found log/panic/x, and", 3},
+		"a shorter load":  {Rate{Hits: 5, Tries: 5}, []child.Ended{cut}, "another violation: no try showed the bug, but 3", 3},
+		"one other bug":   {Rate{Hits: 5, Tries: 5}, []child.Ended{invalid("log/panic/x"), clean(nil)}, "another violation", 5},
 		"a crash":         {Rate{Hits: 5, Tries: 5}, []child.Ended{crashed}, "cannot tell: exit code 255", 3},
 		"wrong flags":     {Rate{}, []child.Ended{{Code: child.Usage, Stderr: "sunder: no"}}, "cannot tell: exit code 254: no", 1},
 	} {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // A node's log file stops growing at its limit, but later lines are still parsed.
@@ -86,4 +88,21 @@ func TestTapCutsLines(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.LessOrEqual(t, len(w.line), maxTappedLine)
+}
+
+func TestASecretIsMaskedAcrossWrites(t *testing.T) {
+	secret.Add("made-up-secret")
+	dir := t.TempDir()
+	files, err := Create(dir, []string{"n1"})
+	require.NoError(t, err)
+	for _, part := range []string{"got made-up", "-secret\nand made-up-secret"} {
+		_, err := files["n1"].Write([]byte(part))
+		require.NoError(t, err)
+	}
+	require.Equal(t, []string{"got [secret]", "and [secret]"}, files["n1"].Last())
+	require.NoError(t, files.Close())
+
+	text, err := os.ReadFile(filepath.Join(dir, "n1.log"))
+	require.NoError(t, err)
+	require.Regexp(t, `^\S+ got \[secret\]\n\S+ and \[secret\]$`, string(text))
 }
