@@ -32,7 +32,7 @@ func TestRepeatRefusesBadInput(t *testing.T) {
 		{uncheckedCAS, "--source .", "cannot build raft from a working tree"},
 		{"finding: kv/stale-read\ntarget: etcd@v3.5.35,v3.6.16", "--source .", "the reproducer mixes versions"},
 		{uncheckedCAS, "--bisect", "--bisect needs a server that comes from the checkout"},
-		{"finding: log/panic\nflags: {program: /bin/true}", "--bisect", "--bisect needs a server that comes from the checkout"},
+		{"finding: log/panic\nflags: {program: /bin/true}", "--bisect --allow program=/bin/true", "--bisect needs a server that comes from the checkout"},
 		{"finding: log/panic\nflags: {pinned-source: v1=theirs}", "", "a reproducer cannot have this among its flags"},
 		{uncheckedCAS, "--bisect --target raft", "--bisect needs a server that comes from the checkout"},
 		{"finding: log/panic\nflags: {client: 3}", "", "r.yaml:2:17: flags.client: sunder run has no flag --client"},

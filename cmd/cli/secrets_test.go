@@ -65,7 +65,7 @@ func TestNoCommandWritesASecret(t *testing.T) {
 		"repeat":    "repeat REPRODUCER --target TARGET --allow target-flag=FLAG --tries 1 -o OUT",
 		"dry run":   "run --target TARGET --target-flag FLAG --dry-run",
 		"list":      "suite SUITE --list",
-		"a mistake": "run --target-flag FLAG,nonsense",
+		"a mistake": "run --target-flag FLAG,a=b,nonsense",
 	} {
 		t.Run(name, func(t *testing.T) {
 			clitest.Parallel(t)

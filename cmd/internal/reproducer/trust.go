@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // Reproducers and runs are made to be passed on, so they are data. This file decides which of their settings could do
@@ -74,8 +75,12 @@ func absolute(list string) string {
 
 // markOf returns the file that says that this user has made a run with just these unconfined settings.
 func markOf(unconfined []string) (string, error) {
+	settings, err := secret.Reveal(fmt.Sprintf("%q", unconfined)) // a secret URL names a host too
+	if err != nil {
+		return "", err
+	}
 	config, err := os.UserConfigDir()
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", unconfined))
+	sum := sha256.Sum256([]byte(settings))
 	return filepath.Join(config, "sunder", "trusted", fmt.Sprintf("%x", sum)), err
 }
 
@@ -102,7 +107,7 @@ func (f Flags) Unnamed(named []string) []string {
 	return slices.DeleteFunc(f.Unconfined(), func(setting string) bool {
 		return slices.ContainsFunc(named, func(given string) bool {
 			name, value, _ := strings.Cut(given, "=")
-			return given == setting || runflag.Has(name, runflag.Path) && name+"="+absolute(value) == setting
+			return slices.Contains(Flags{name: runflag.HideSecrets(name, value)}.Unconfined(), setting) || given == setting
 		})
 	})
 }
