@@ -96,7 +96,7 @@ func (t *Tester) Repeat(
 			return a, nil
 		}
 
-		if try.Judged && rate.Fleet != "" && rate.Fleet != try.fleet {
+		if try.Judged && !r.hasRateFor(try) {
 			rate = Rate{}
 		}
 		if rate.Tries == 0 && measure != nil && n >= len(ways) && try.Judged {
@@ -118,6 +118,16 @@ func (t *Tester) Repeat(
 		a.Why = why
 	}
 	return a, nil
+}
+
+// hasRateFor reports whether the tries that measured the rate had the fleet of a try, and no more faults than it.
+func (r Reproducer) hasRateFor(try Try) bool {
+	hasRandomFaults := r.Schedule == nil && r.Nemesis != "none"
+	lacksFaults := slices.ContainsFunc(try.narrowed, func(bug string) bool { return !slices.Contains(r.Rate.Avoided, bug) })
+	if hasRandomFaults && lacksFaults && r.Rate.Hits > 0 {
+		return false
+	}
+	return r.Rate.Fleet == "" || r.Rate.Fleet == try.fleet
 }
 
 // conclude sets the answer after a try without a hit.

@@ -60,6 +60,7 @@ type Try struct {
 	load, took time.Duration
 	cut        bool
 	avoided    []string
+	narrowed   []string // the avoided bugs for which random faults spared some nodes
 	needs      []string
 	fleet      string
 	// found has the signatures of all its violations.
@@ -161,6 +162,7 @@ func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
 		try.load = s.Had.Load
 		try.cut = s.Had.FailedFast
 		try.avoided = slices.Sorted(maps.Keys(s.Had.Avoided))
+		try.narrowed = slices.Sorted(maps.Keys(s.Had.Narrowed))
 	}
 	if verdict == checking.Invalid { // a violation counts however the run ended
 		try.Hit = t.hitIn(*s, r.Finding)

@@ -86,6 +86,7 @@ func TestRepeat(t *testing.T) {
 	tolerated := clean(func(s *reports.Summary) { s.Tolerated = []string{finding} })
 	cut := invalid("log/panic/x")
 	cut.Summary.Had.FailedFast = true
+	narrowed := clean(func(s *reports.Summary) { s.Had.Narrowed = map[string]string{"x#1": "disk-error"} })
 	crashed := clean(nil)
 	crashed.Code = child.Error
 
@@ -101,6 +102,8 @@ func TestRepeat(t *testing.T) {
 		"a lower rate":    {Rate{Hits: 2, Tries: 5}, []child.Ended{clean(nil)}, "not reproduced: 16 clean runs", 16},
 		"too low a rate":  {Rate{Hits: 1, Tries: 5}, []child.Ended{clean(nil)}, "cannot tell: 20 clean runs, but 95", 20},
 		"no rate":         {Rate{}, []child.Ended{clean(nil)}, "cannot tell: 5 clean runs, but it is not known", 5},
+		"fewer faults":    {Rate{Hits: 5, Tries: 5}, []child.Ended{narrowed}, "cannot tell: 5 clean runs, but it is not known", 5},
+		"as few faults":   {Rate{Hits: 5, Tries: 5, Avoided: []string{"x#1"}}, []child.Ended{narrowed}, "not reproduced", 5},
 		"one blind try":   {Rate{Hits: 5, Tries: 5}, []child.Ended{idleStep, clean(nil)}, "not reproduced: 5 clean", 6},
 		"an idle step":    {Rate{Hits: 5, Tries: 5}, []child.Ended{idleStep}, "cannot tell: step 1 acted in 0", 3},
 		"tolerated":       {Rate{Hits: 5, Tries: 5}, []child.Ended{tolerated}, "cannot tell: the run showed", 3},
