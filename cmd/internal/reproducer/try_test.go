@@ -172,7 +172,7 @@ func TestAnInconclusiveTryIsKeptOnRequest(t *testing.T) {
 	require.DirExists(t, answer.Dir)
 }
 
-func TestAnotherFindingIsKeptButDoesNotCount(t *testing.T) {
+func TestAnotherFindingIsKeptAndFails(t *testing.T) {
 	runner := inTurn(t, invalid("log/panic/x"))
 	tester := Tester{Runner: runner}
 	measured := 0
@@ -181,7 +181,7 @@ func TestAnotherFindingIsKeptButDoesNotCount(t *testing.T) {
 		return Rate{Hits: 5, Tries: 5}, nil
 	})
 	require.NoError(t, err)
-	require.Equal(t, NotReproduced, answer.Verdict)
+	require.Equal(t, OtherViolation, answer.Verdict)
 	require.Equal(t, 1, measured)
 
 	kept, err := filepath.Glob(filepath.Join(runner.dir, "*"))
