@@ -17,7 +17,7 @@ import (
 
 // leftBehind is printed when a second interrupt ends the program.
 const leftBehind = `sunder: stopped at once, without healing, checking or cleaning up.
-  - If the run had --attach FILE, its faults stay until 'sunder heal FILE'.
+  - If the run had --attach FILE, a background process now undoes its faults.
   - If the run had containers, networks or volumes, 'sunder clean' removes them.
   - 'sunder report DIR' checks the history that was recorded so far.
   - Nodes on the local and netns fleets exit by themselves.
