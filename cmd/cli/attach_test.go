@@ -165,6 +165,7 @@ func (d deployment) test(t *testing.T, targetName string) {
 		out = t.TempDir()
 		args := append(strings.Fields("run --time-limit 10m --nemesis pause@one=5m/1s "+flags), "-o", out)
 		run = exec.CommandContext(t.Context(), os.Args[0], args...)
+		run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		require.NoError(t, run.Start())
 		require.Eventually(t, func() bool {
 			text, _ := os.ReadFile(filepath.Join(out, "latest", history.File)) // it appears with the run
@@ -182,22 +183,17 @@ func (d deployment) test(t *testing.T, targetName string) {
 		require.Equal(t, "there is nothing to undo\n", stdout)
 		untouched(t)
 	})
-	t.Run("a killed run is healed", func(t *testing.T) {
+	t.Run("a killed run heals the cluster", func(t *testing.T) {
 		run, out := pausing(t)
 		second := append(strings.Fields("run "+flags), "-o", t.TempDir())
 		code, _, stderr := typed(t, second...)
 		require.Equal(t, child.Error, code, stderr)
 		require.Contains(t, stderr, "is using the cluster")
 
-		require.NoError(t, run.Process.Kill())
+		require.NoError(t, syscall.Kill(-run.Process.Pid, syscall.SIGKILL))
 		require.Error(t, run.Wait())
-		code, _, stderr = typed(t, second...)
-		require.Equal(t, child.Error, code, stderr)
-		require.Contains(t, stderr, "sunder heal")
-		code, stdout, stderr := typed(t, "heal", filepath.Join(out, "latest"))
+		code, stdout, stderr := typed(t, "heal", filepath.Join(out, "latest")) // it waits for the watchdog
 		require.Equal(t, child.Valid, code, stderr)
-		require.Contains(t, stdout, "undid pause at n")
-		_, stdout, _ = typed(t, "heal", file)
 		require.Equal(t, "there is nothing to undo\n", stdout)
 		code, stdout, _ = typed(t, "check", filepath.Join(out, "latest"))
 		require.Equal(t, child.Unknown, code, stdout)

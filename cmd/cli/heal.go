@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,8 +21,9 @@ func newHealCommand(a app) *cobra.Command {
 		Use:   "heal FILE|RUN",
 		Short: "Undo what an interrupted run has left in a running cluster",
 		Long: `Undo the faults and delete the keys that a run with --attach has left, because
-it was killed or an undo command failed. Name the file of --attach, or the run's
-directory. Use the machine and the user of that run, which have its journal.`,
+an undo command failed or the machine went down. Name the file of --attach, or
+the run's directory. Use the machine and the user of that run, which have its
+journal. A run that was only killed heals the cluster by itself.`,
 		Example: `  sunder heal staging.yaml
   sunder heal runs/latest`,
 		Args: cmdline.Arguments(cobra.ExactArgs(1)),
@@ -35,13 +35,7 @@ directory. Use the machine and the user of that run, which have its journal.`,
 			if err != nil {
 				return cmdline.Usage(cmd, err)
 			}
-			open := func(name string) (target.Target, error) {
-				_, versions, entry, err := a.targets().Find(name)
-				if err != nil {
-					return nil, err
-				}
-				return entry.New(flag.NewFlagSet("", flag.ContinueOnError))(target.Config{Version: versions[0]})
-			}
+			open := func(name string) (target.Target, error) { return attach.NewTarget(a.targets(), name) }
 			done, err := attach.Heal(cmd.Context(), file, trustCheck, cmd.ErrOrStderr(), open)
 			if done == nil && err == nil {
 				done = []string{"there is nothing to undo"}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
@@ -21,6 +22,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/harness/wait"
+	"github.com/sunder-dev/sunder/nemesis"
 )
 
 // Name is the fleet's name in the catalogue, and that of its option.
@@ -100,16 +103,39 @@ func (o *options) Restrict(s *spec.Spec, target *spec.Target, about *history.Tes
 	if about.ExternalFaults {
 		about.Unchecked = []string{"whether any fault happened: the verdict covers only what clients saw"}
 	}
-	if !about.ExternalFaults && slices.Contains(strings.Split(strings.ReplaceAll(s.Nemesis, "+", ","), ","), external) {
-		return errors.New("--nemesis: external cannot be combined with other faults")
+	return o.checkFaults(s)
+}
+
+// checkFaults refuses a specification that would inject a fault which the user has not named. Every command that can
+// attach passes it, so no default of a command, a profile or a suite reaches a running cluster.
+func (o *options) checkFaults(s *spec.Spec) error {
+	if s.Schedule != "" { // it names each fault
+		o.tenant.losesMembers = len(o.file.Faults) > 0
+		return nil
 	}
-	if name := o.file.lacks(s.Nemesis); name != "" {
-		return fmt.Errorf("--nemesis: %s has no commands for %s; add faults.%[2]s with do, undo and check", o.path, name)
-	}
+
 	streams, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Plan reports the error
-	if s.Schedule == "" && slices.ContainsFunc(streams, func(l fault.Stream) bool { return l.Direct != nil }) {
-		return fmt.Errorf("--nemesis: a running cluster gets only the faults that you name; choose from %s",
+	names := faultNames(s.Nemesis)
+	isDefault := len(streams) > 0 && !s.Given["nemesis"]
+	isGroup := slices.Contains(names, "mix") || slices.Contains(names, "deep")
+	if isDefault || isGroup || slices.ContainsFunc(streams, func(l fault.Stream) bool { return l.Direct != nil }) {
+		return fmt.Errorf("--nemesis: a running cluster gets only the faults that you name; choose from %s, or name "+
+			"failover, which applies the file's kill, pause and partition to the leader",
 			strings.Join(append(s.Parts.Nemeses.Names(), external), ", "))
+	}
+
+	o.tenant.losesMembers = s.Manual && len(o.file.Faults) > 0
+	for _, name := range names {
+		_, builtIn := nemesis.Default()[name]
+		_, hasCommands := o.file.Faults[name]
+		switch {
+		case name == external && len(names) > 1:
+			return errors.New("--nemesis: external cannot be combined with other faults")
+		case builtIn && !hasCommands && !slices.Contains(reserved, name):
+			return fmt.Errorf("--nemesis: %s has no commands for %s; add faults.%[2]s with do, undo and check", o.path, name)
+		case hasCommands || name == "failover":
+			o.tenant.losesMembers = true
+		}
 	}
 	return nil
 }
@@ -135,6 +161,11 @@ func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[
 		f.warnings = c.Say
 	}
 	facts, err := f.open(ctx, o.target, c.Dir)
+	if err == nil {
+		if err = f.startWatchdog(ctx); err != nil {
+			err = fmt.Errorf("start the process that heals the cluster if sunder is killed: %w", err)
+		}
+	}
 	if err != nil {
 		return nil, nil, errors.Join(o.tenant.redacted(err), f.Close())
 	}
@@ -187,6 +218,9 @@ func (o *options) Describe(w io.Writer, t *harness.Test) error {
 	return err
 }
 
+// healPatience is how long [Heal] waits for the watchdog of a killed run.
+const healPatience = undoTimeout + writeLifetime + clusterTimeout
+
 // Heal finishes the journal that a run on a file's cluster has left, and returns what it did. The function open creates
 // the target of that run. With trustCheck, an undo may fail if its check finds no fault.
 func Heal(
@@ -198,6 +232,15 @@ func Heal(
 		return nil, err
 	}
 	j, unfinished, err := openJournal(file.Cluster)
+	if errors.Is(err, errInUse) {
+		fmt.Fprintf(warnings, "waiting up to %s: %v\n", healPatience, errInUse)
+	}
+	for end := time.Now().Add(healPatience); errors.Is(err, errInUse) && time.Now().Before(end); {
+		if !wait.Sleep(ctx, retryInterval) {
+			return nil, ctx.Err()
+		}
+		j, unfinished, err = openJournal(file.Cluster)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -206,16 +249,39 @@ func Heal(
 		return nil, nil
 	}
 	target, err := open(j.Target)
-	sys, ok := target.(system)
-	if !ok {
-		return nil, errors.Join(fmt.Errorf("%s: the target %q cannot be attached to", j.path, j.Target), err)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", j.path, err)
 	}
-	defer func() { err = errors.Join(err, sys.Close()) }()
-	f, err := newFleet(&tenant{system: sys, file: file})
+	f, err := newHealer(file, target)
 	if err != nil {
 		return nil, err
 	}
-	f.journal, f.tenant.shell.dir, f.warnings = j, j.Dir, warnings
+	defer func() { err = errors.Join(err, f.tenant.Close()) }()
+	f.warnings = warnings
+	return f.takeOver(ctx, j, trustCheck)
+}
+
+// NewTarget creates a target without options, for [Heal] and [Watch].
+func NewTarget(targets targetset.Set, name string) (target.Target, error) {
+	_, versions, entry, err := targets.Find(name)
+	if err != nil {
+		return nil, err
+	}
+	return entry.New(flag.NewFlagSet("", flag.ContinueOnError))(target.Config{Version: versions[0]})
+}
+
+// newHealer returns a fleet that only finishes the journal of another process.
+func newHealer(file *File, t target.Target) (*fleet, error) {
+	sys, ok := t.(system)
+	if !ok {
+		return nil, errors.New("the target of the run cannot be attached to")
+	}
+	return newFleet(&tenant{system: sys, file: file})
+}
+
+// takeOver is [fleet.finish] for the journal of a dead run.
+func (f *fleet) takeOver(ctx context.Context, j *journal, trustCheck bool) (done []string, err error) {
+	f.journal, f.tenant.shell.dir = j, j.Dir
 	f.tenant.lastIndeterminate.Store(new(time.Now())) // the run may have died a moment ago, with writes under way
 	for _, n := range f.nodes {
 		n.id = j.Members[n.name]

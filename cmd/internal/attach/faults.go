@@ -44,20 +44,12 @@ func (f *File) families() nemesis.Families {
 	return all
 }
 
-// lacks returns a built-in fault that a nemesis names and that the file has no commands for, or "".
-func (f *File) lacks(spec string) string {
-	builtin := nemesis.Default()
-	for name := range strings.SplitSeq(strings.ReplaceAll(spec, "+", ","), ",") {
-		if end := strings.IndexAny(name, ":@="); end >= 0 {
-			name = name[:end]
-		}
-		_, known := builtin[name]
-		_, has := f.Faults[name]
-		if known && !has && !slices.Contains(reserved, name) {
-			return name
-		}
+// faultNames returns the names in a value of --nemesis, without their variants, selectors and timing.
+func faultNames(spec string) (names []string) {
+	for item := range strings.SplitSeq(strings.ReplaceAll(spec, "+", ","), ",") {
+		names = append(names, item[:strings.IndexAny(item+":", ":@=")])
 	}
-	return ""
+	return names
 }
 
 // A chooser chooses the nodes of a fault as kill does.

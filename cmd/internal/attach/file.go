@@ -3,7 +3,7 @@
 //
 // The cluster has other users, so the package guards against harm. Clients reach only one prefix of keys (tenant.go).
 // Only named faults exist (faults.go), they hit at most a minority (fleet.go), and their undo is on disk before they
-// begin (journal.go).
+// begin (journal.go). A second process runs it if sunder dies (watchdog.go).
 package attach
 
 import (

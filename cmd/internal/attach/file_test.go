@@ -72,11 +72,3 @@ func TestErrorsQuoteNoValue(t *testing.T) {
 		require.NotContains(t, err.Error(), "hunter2")
 	}
 }
-
-func TestAFaultWithoutCommandsIsNamed(t *testing.T) {
-	f, err := read(t, threeNodes+pauses)
-	require.NoError(t, err)
-	for spec, want := range map[string]string{"pause@leader,compact": "", "none": "", "pause+partition:isolate": "partition", "kill=1s/1s": "kill"} {
-		require.Equal(t, want, f.lacks(spec), spec)
-	}
-}

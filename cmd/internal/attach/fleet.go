@@ -38,6 +38,8 @@ type fleet struct {
 	nodes    []*attachedNode
 	dataDir  string // the nodes keep nothing there
 	warnings io.Writer
+	// stopWatchdog ends the process of [fleet.startWatchdog].
+	stopWatchdog func()
 
 	ctx        context.Context // ends the renewals and the commands for logs
 	cancel     context.CancelFunc
@@ -64,7 +66,7 @@ func newFleet(t *tenant) (*fleet, error) {
 	}
 	t.system.SetAccess(access)
 	t.shell = shell{dir: t.file.dir(), secret: access.Secret}
-	f := &fleet{file: t.file, tenant: t, warnings: io.Discard, lost: make(chan struct{})}
+	f := &fleet{file: t.file, tenant: t, warnings: io.Discard, stopWatchdog: func() {}, lost: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	for _, name := range t.file.names() {
 		f.nodes = append(f.nodes, &attachedNode{fleet: f, name: name, exited: make(chan struct{})})
@@ -126,6 +128,11 @@ func (f *fleet) examine(ctx context.Context, prefix string) (facts map[string]st
 		n.id = id.Member
 		if err := f.tenant.Ready(ctx, n); err != nil {
 			return nil, errUnhealthy.errorf("%s is not healthy: %w", n.name, err)
+		}
+		if keeper, ok := sys.(voterKeeper); ok && f.tenant.losesMembers {
+			if err := keeper.KeepsVoters(ctx, n, id.Voters); err != nil {
+				return nil, errRemovesVoters.errorf("the cluster is not safe for faults: %w", err)
+			}
 		}
 		if facts["version_"+n.name], err = sys.VersionOf(ctx, n); err != nil {
 			return nil, fmt.Errorf("the version of %s: %w", n.name, err)
@@ -307,6 +314,7 @@ func (f *fleet) Close() (err error) {
 		if _, err = f.finish(context.Background(), false); err != nil {
 			err = fmt.Errorf("%w: %w\nTo try again, run: sunder heal %s", ErrUnfinished, err, child.Quote(f.file.path))
 		}
+		f.stopWatchdog()
 		err = errors.Join(err, f.journal.close())
 		f.journal = nil
 	}

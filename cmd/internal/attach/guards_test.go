@@ -20,6 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/targets/consul"
 )
 
 // A mock is a cluster in memory. Methods that the guards do not use panic.
@@ -147,6 +148,25 @@ func TestOnlyTheNamedHealthyClusterIsUsed(t *testing.T) {
 		require.Equal(t, want == errUnhealthy, strings.Contains(err.Error(), "password [secret]"))
 		require.NoError(t, f.Close())
 		require.Equal(t, before, m.keys, want)
+	}
+}
+
+var _ voterKeeper = (*consul.Target)(nil)
+
+type removingVoters struct{ *mock }
+
+func (removingVoters) KeepsVoters(context.Context, node.Node, int) error {
+	return errors.New("autopilot")
+}
+
+func TestAClusterThatRemovesVotersGetsNoFaults(t *testing.T) {
+	for losesMembers, want := range map[bool]error{true: errRemovesVoters, false: nil} {
+		m, f := attached(t, pauses)
+		f.tenant.system = removingVoters{m}
+		f.tenant.losesMembers = losesMembers
+		_, err := f.open(t.Context(), "mock", t.TempDir())
+		require.ErrorIs(t, err, want)
+		require.NoError(t, f.Close())
 	}
 }
 

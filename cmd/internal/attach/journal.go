@@ -11,9 +11,9 @@ import (
 	"syscall"
 )
 
-// A journal is the list of what a run with --attach has yet to undo; "sunder heal" finishes it. Each cluster has one,
-// under "sunder/journals" in the user's configuration directory, so that the next run finds it wherever it starts. It
-// exists from before the run's first change until after its last.
+// A journal is the list of what a run with --attach has yet to undo. If the run dies, its watchdog finishes it, or
+// else "sunder heal". Each cluster has one, under "sunder/journals" in the user's configuration directory, so that the
+// next run finds it wherever it starts. It exists from before the run's first change until after its last.
 type journal struct {
 	Target string  `json:"target"` // the name of the target
 	Prefix string  `json:"prefix"` // the prefix of the run's keys
@@ -37,14 +37,24 @@ type entry struct {
 	MayBeGone bool `json:"may_be_gone,omitempty"`
 }
 
-// openJournal locks a cluster's journal, and reports whether an earlier run has left it unfinished.
-func openJournal(cluster string) (j *journal, unfinished bool, err error) {
+// errInUse means that the journal is locked.
+var errInUse = errors.New("another sunder on this machine is using the cluster, or is healing it after a killed run")
+
+// journalOf returns the journal of a cluster, neither locked nor read.
+func journalOf(cluster string) (*journal, error) {
 	config, err := os.UserConfigDir()
 	if err != nil {
-		return nil, false, fmt.Errorf("find a place for the undo journal: %w", err)
+		return nil, fmt.Errorf("find a place for the undo journal: %w", err)
 	}
 	sum := sha256.Sum256([]byte(cluster))
-	j = &journal{path: filepath.Join(config, "sunder", "journals", fmt.Sprintf("%x.json", sum[:8]))}
+	return &journal{path: filepath.Join(config, "sunder", "journals", fmt.Sprintf("%x.json", sum[:8]))}, nil
+}
+
+// openJournal locks a cluster's journal, and reports whether an earlier run has left it unfinished.
+func openJournal(cluster string) (j *journal, unfinished bool, err error) {
+	if j, err = journalOf(cluster); err != nil {
+		return nil, false, err
+	}
 	if err := os.MkdirAll(filepath.Dir(j.path), 0o700); err != nil {
 		return nil, false, err
 	}
@@ -52,11 +62,19 @@ func openJournal(cluster string) (j *journal, unfinished bool, err error) {
 		return nil, false, err
 	}
 	if err := syscall.Flock(int(j.lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, false, errors.Join(fmt.Errorf("another sunder on this machine is using the cluster: %w", err), j.close())
+		return nil, false, errors.Join(fmt.Errorf("%w: %w", errInUse, err), j.close())
 	}
+	if unfinished, err = j.load(); err != nil {
+		return nil, false, errors.Join(err, j.close())
+	}
+	return j, unfinished, nil
+}
+
+// load reads the file, and reports whether there is one.
+func (j *journal) load() (unfinished bool, err error) {
 	text, err := os.ReadFile(j.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return j, false, nil
+		return false, nil
 	}
 	if err == nil {
 		err = json.Unmarshal(text, j)
@@ -65,9 +83,9 @@ func openJournal(cluster string) (j *journal, unfinished bool, err error) {
 		err = errors.New("it names no run")
 	}
 	if err != nil {
-		return nil, false, errors.Join(fmt.Errorf("%s: %w", j.path, err), j.close())
+		return false, fmt.Errorf("%s: %w", j.path, err)
 	}
-	return j, true, nil
+	return true, nil
 }
 
 // save replaces the file, and returns once that survives a power failure.

@@ -16,6 +16,7 @@ const (
 	errReserved      refusal = "another run"
 	errJournal       refusal = "an unfinished journal"
 	errMajority      refusal = "a faulty majority"
+	errRemovesVoters refusal = "a cluster that removes a faulty voter"
 	errAlreadyActive refusal = "a check that succeeds without its fault"
 	errUnconfirmed   refusal = "a check that shows no change"
 	// errVoters means that the file's nodes do not say which faults leave a quorum.

@@ -30,6 +30,11 @@ type system interface {
 	io.Closer
 }
 
+// A voterKeeper is a system that can be configured to remove a voter that is down. Other systems never do that.
+type voterKeeper interface {
+	KeepsVoters(ctx context.Context, n node.Node, voters int) error
+}
+
 type logReader interface {
 	target.ClaimParser
 	target.AlarmParser
@@ -41,6 +46,8 @@ type tenant struct {
 	logReader
 	system system
 	file   *File
+	// losesMembers says that the run may inject a fault of the file.
+	losesMembers bool
 	// These are set when the fleet is opened.
 	prefix string
 	shell  shell

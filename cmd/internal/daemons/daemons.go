@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/cmd/internal/attach"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -15,13 +16,31 @@ import (
 
 // Commands returns all of them.
 func Commands(targets targetset.Set) []*cobra.Command {
-	all := []*cobra.Command{newMaelstromdCommand(), newHolderdCommand(targets), newGuarddCommand(), newAgentCommand()}
+	all := []*cobra.Command{
+		newMaelstromdCommand(), newHolderdCommand(targets), newGuarddCommand(), newAgentCommand(), newHealdCommand(targets),
+	}
 	for _, name := range slices.Sorted(maps.Keys(targets.Entries)) {
 		if role := targets.Entries[name].Role; role != nil {
 			all = append(all, newRoleCommand(*role))
 		}
 	}
 	return all
+}
+
+func newHealdCommand(targets targetset.Set) *cobra.Command {
+	return &cobra.Command{
+		Use:     attach.WatchdogCommand + " TARGET FILE",
+		Short:   "Heal a running cluster when the run that starts this command dies",
+		Example: "  sunder " + attach.WatchdogCommand + " etcd staging.yaml",
+		Args:    cmdline.Arguments(cobra.ExactArgs(2)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			system, err := attach.NewTarget(targets, args[0])
+			if err != nil {
+				return err
+			}
+			return attach.Watch(args[1], system, cmd.InOrStdin(), cmd.OutOrStdout())
+		},
+	}
 }
 
 // newRoleCommand returns the command with which sunder runs as a node of a target.
