@@ -15,7 +15,6 @@ import (
 
 func TestListedNamesSelectThemselves(t *testing.T) {
 	file := writeFile(t, "s.yaml", `
-defaults: run
 runs:
   - {nemesis: kill+pause}
   - {name: plain, seed: [1, 10]}

@@ -171,10 +171,10 @@ func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell)
 		r, _ := reproducer.Read(c.Reproducer) // it was read with the suite
 
 		run := reproducer.Flags(c.Flags).Merge(reproducer.Flags{"target": c.Target, "fleet": c.Fleet})
-		if r.Workload != "" || !slices.Contains([]string{"register", "(default)"}, c.Workload) {
+		if r.Workload != "" || c.Workload != "(default)" {
 			run["workload"] = c.Workload
 		}
-		if r.Nemesis != "" || !slices.Contains([]string{"mix", "(default)"}, c.Nemesis) {
+		if r.Nemesis != "" || c.Nemesis != "(default)" {
 			run["nemesis"] = c.Nemesis
 		}
 		if starts := r.With(run).Starts(); starts != nil && slices.Equal(starts, r.Starts()) {

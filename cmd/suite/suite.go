@@ -108,8 +108,7 @@ type file struct {
 	// Findings is the path of an accept file, relative to this file. It applies as with --pass-despite, which replaces
 	// it, and also to the merge of the suite's shards.
 	Findings string `yaml:"findings"`
-	// Defaults can only be "run". Entries without a workload or nemesis then get those of "sunder run", instead of
-	// "register" and "mix".
+	// Defaults has no effect. Its only value is "run".
 	Defaults string `yaml:"defaults"`
 	// Fleet is the fleet of the entries that neither name nor imply one.
 	Fleet many `yaml:"fleet"`
@@ -135,7 +134,7 @@ type entry struct {
 	// Fleet is where the nodes run. The default is the one that the flag "hosts" or "attach" implies, or else that of
 	// the suite, or "auto".
 	Fleet many `yaml:"fleet"`
-	// Workload and Nemesis are as for --workload and --nemesis. The suite's field "defaults" decides their defaults.
+	// Workload and Nemesis are as for --workload and --nemesis. The defaults are those of "sunder run".
 	Workload many `yaml:"workload"`
 	Nemesis  many `yaml:"nemesis"`
 	// Seed is the seed of the run. The default is 1.
@@ -227,12 +226,6 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 			if own, err = e.addReproducer(rules, common, own); err != nil {
 				return nil, wrong(path+".reproducer", err)
 			}
-		}
-		if f.Defaults != "" && e.Workload == nil {
-			e.Workload = many{asRun}
-		}
-		if f.Defaults != "" && e.Nemesis == nil {
-			e.Nemesis = many{asRun}
 		}
 		cells, field, err := e.cells(common, own, f.Fleet, rules.Expect)
 		if err != nil {
@@ -340,8 +333,8 @@ func (e entry) cells(
 	}
 	for _, target := range or(e.Target, "raft") {
 		for _, fleet := range or(e.Fleet, impliedFleet(flags)) {
-			for _, workload := range or(e.Workload, "register") {
-				for _, nemesis := range or(e.Nemesis, "mix") {
+			for _, workload := range or(e.Workload, asRun) {
+				for _, nemesis := range or(e.Nemesis, asRun) {
 					for _, text := range or(e.Seed, "1") {
 						seed, err := strconv.ParseUint(text, 10, 64)
 						if err != nil {

@@ -47,17 +47,17 @@ runs:
 	require.Equal(t, "what runs at night", s.About)
 	require.Len(t, s.Cells, 9)
 	require.Equal(t, Cell{
-		Target: "etcd@v3.6.16", Fleet: "docker", Workload: "register", Nemesis: "partition", Seed: 1,
+		Target: "etcd@v3.6.16", Fleet: "docker", Workload: asRun, Nemesis: "partition", Seed: 1,
 		Flags: map[string]string{"time-limit": "20s"}, Expect: reports.ExpectValid,
 	}, s.Cells[0])
-	require.Equal(t, "consul/docker/register/kill,pause seed 2", s.Cells[7].Name())
+	require.Equal(t, "consul/docker/(default)/kill,pause seed 2", s.Cells[7].Name())
 	last := s.Cells[8]
 	require.Equal(t, reports.ExpectInvalid, last.Expect)
-	require.Equal(t, "raft/auto/register/mix bug=stale-read nodes=3 time-limit=5s seed 1", last.Name())
-	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--workload=register", "--nemesis=mix", "--seed=1", "--bug=stale-read", "--nodes=3", "--time-limit=5s"}, last.Args())
+	require.Equal(t, "raft/auto/(default)/(default) bug=stale-read nodes=3 time-limit=5s seed 1", last.Name())
+	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--seed=1", "--bug=stale-read", "--nodes=3", "--time-limit=5s"}, last.Args())
 }
 
-// With `defaults: run`, settings that an entry omits are left to `sunder run`.
+// The line `defaults: run` changes nothing.
 func TestDefaultsOfARun(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("defaults: run\nruns:\n  - target: etcd\n  - {workload: 'kv,lease', nemesis: kill}"), anything)
 	require.NoError(t, err)

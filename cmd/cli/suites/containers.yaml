@@ -1,5 +1,4 @@
 about: etcd, Consul and the built-in Raft in containers, under partitions and crashes; four minutes
-defaults: run
 fleet: docker
 runs:
   # A default run partitions the leader and crashes it, among other faults.

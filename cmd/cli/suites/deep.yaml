@@ -8,8 +8,10 @@ runs:
   # Not kv: a fast clock expires its leases early.
   - target: etcd
     fleet: netns
+    workload: register
     nemesis: clock
   - target: consul
     fleet: netns
+    workload: register
     nemesis: [power, slow-disk, disk-error, clock]
     flags: {rest: 5s} # Consul takes seconds to elect a leader, and must serve between faults.

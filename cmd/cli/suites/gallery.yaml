@@ -2,18 +2,22 @@
 about: one example of each kind of violation
 flags: {profile: fixed, time-limit: 15s}
 runs:
-  - nemesis: power@all=300ms/2s
+  - workload: register
+    nemesis: power@all=300ms/2s
     seed: 2
     flags: {bug: skip-fsync}
     expect: invalid
   - target: bully
+    workload: register
     nemesis: partition:halves=4s/1s
     expect: invalid
-  - nemesis: partition:halves
+  - workload: register
+    nemesis: partition:halves
     seed: 3
     flags: {bug: quorum-minus-one}
     expect: invalid
-  - nemesis: partition:isolate@leader=600ms/200ms
+  - workload: register
+    nemesis: partition:isolate@leader=600ms/200ms
     flags: {bug: ack-on-step-down, mix: "read=90,write=10"}
     expect: invalid
   - workload: lock
@@ -27,11 +31,13 @@ runs:
     nemesis: kill@all=1400ms/1s
     flags: {recipe: client-go, locks: 1, clients: 2, writes: 10000, time-limit: 60s, fail-fast: true}
     expect: invalid
-  - nemesis: none
+  - workload: register
+    nemesis: none
     flags: {bug: cas-compares-early, mix: "read=20,cas=80", keys: 2}
     expect: invalid
   # The partition must begin after a follower has a write, and before the leader knows that. Latency widens this gap.
-  - nemesis: partition:isolate@leader=1s/500ms
+  - workload: register
+    nemesis: partition:isolate@leader=1s/500ms
     flags: {bug: no-on-step-down, latency: 20ms, time-limit: 60s, fail-fast: true}
     expect: invalid
   - target: etcd
@@ -43,7 +49,8 @@ runs:
     nemesis: pause@minority=500ms/500ms
     flags: {bug: apply-twice, latency: 20ms, clients: 20, rate: 0}
     expect: invalid
-  - nemesis: partition
+  - workload: register
+    nemesis: partition
     flags: {bug: stale-read}
     expect: invalid
   - target: etcd@v3.5.7
@@ -58,6 +65,7 @@ runs:
     flags: {nodes: 3, time-limit: 30s}
     expect: invalid
   - target: etcd
+    workload: register
     nemesis: power@all=300ms/3s
     seed: 2
     flags: {target-flag: unsafe-no-fsync=true, time-limit: 20s}

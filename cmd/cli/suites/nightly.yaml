@@ -1,5 +1,4 @@
 about: every target under every fault family, most in containers, for about 4.5 hours; use --seed to vary it each night
-defaults: run
 fleet: docker
 flags: {time-limit: 90s}
 runs:

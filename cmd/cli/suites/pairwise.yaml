@@ -12,22 +12,26 @@ runs:
       accept: example:accept.yaml
   - target: raft
     fleet: netns
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
       threshold: downtime.max<30s
   - target: raft
     fleet: docker
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
   - target: paxos
     fleet: local
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
   - target: paxos
     fleet: netns
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
@@ -35,11 +39,13 @@ runs:
       accept: example:accept.yaml
   - target: paxos
     fleet: docker
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
   - target: nats
     fleet: netns
+    workload: register
     nemesis: kill@one,partition:isolate=6s/4s
     flags:
       sync: always
@@ -48,6 +54,7 @@ runs:
       accept: example:accept.yaml
   - target: nats
     fleet: docker
+    workload: register
     nemesis: kill@one,partition:isolate=6s/4s
     flags:
       sync: always
@@ -56,12 +63,14 @@ runs:
       threshold: downtime.max<30s
   - target: example:store
     fleet: local
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
       threshold: downtime.max<30s
   - target: example:eventual
     fleet: local
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
@@ -69,6 +78,7 @@ runs:
       accept: example:accept.yaml
   - target: example:sequential
     fleet: local
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
@@ -76,6 +86,7 @@ runs:
       accept: example:accept.yaml
   - target: example:eventual
     fleet: netns
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s
@@ -83,6 +94,7 @@ runs:
       threshold: downtime.max<30s
   - target: example:sequential
     fleet: netns
+    workload: register
     nemesis: kill@one,partition:isolate=1s/1s
     flags:
       time-limit: 8s

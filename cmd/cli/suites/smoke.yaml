@@ -1,5 +1,4 @@
 about: a ten-minute check that sunder works on this machine; --only local needs no containers
-defaults: run
 flags: {time-limit: 15s, profile: fixed}
 runs:
   - fleet: local

@@ -6,20 +6,24 @@ runs:
   # etcd#13766: a crash loses entries that were recorded as applied. The failpoint lies between that record and
   # the entry's write. Hundreds of kills at random times can miss this gap.
   - target: etcd@v3.5.2
+    workload: register
     nemesis: failpoint:crash:mvcc.store.Write.1@one=100ms/300ms
     flags: {fail-fast: true}
     expect: finds:state/diverged-state
   - target: etcd@v3.5.4
+    workload: register
     nemesis: failpoint:crash:mvcc.store.Write.1@one=100ms/300ms
     flags: {fail-fast: true}
     expect: valid
 
   # etcd#14370: a single member acknowledges a write before it is on the disk.
   - target: etcd@v3.5.4
+    workload: register
     nemesis: failpoint:crash:raftBeforeSave=100ms/200ms
     flags: {nodes: 1} # no fail-fast: the first symptom may be a reused revision, before any read misses a write
     expect: finds:linear/lost-write
   - target: etcd@v3.5.7
+    workload: register
     nemesis: failpoint:crash:raftBeforeSave=100ms/200ms
     flags: {nodes: 1, fail-fast: true}
     expect: valid
@@ -38,10 +42,12 @@ runs:
 
   # etcd#14685: a crash during defragmentation applies entries twice.
   - target: etcd@v3.5.5
+    workload: register
     nemesis: failpoint:crash:defragBeforeCopy@one=100ms/300ms
     flags: {fail-fast: true}
     expect: finds:state/diverged-state
   - target: etcd@v3.5.7
+    workload: register
     nemesis: failpoint:crash:defragBeforeCopy@one=100ms/300ms
     flags: {fail-fast: true}
     expect: valid
@@ -166,6 +172,7 @@ runs:
 
   # After a power failure, a member that has received a snapshot cannot start (docs/project/findings.md).
   - target: etcd@v3.7.5
+    workload: register
     nemesis: lost-names@minority=1500ms/1500ms
     flags: {profile: fixed, rate: 500, target-flag: snapshot-count=100, fail-fast: true}
     expect: finds:log/panic/failed-to-recover-backend-from-snapshot

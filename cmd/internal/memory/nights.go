@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -65,6 +66,7 @@ func nightOf(s reports.Suite, searched record.Tally) night {
 // addNight adds a night, or replaces an earlier state of it.
 func (m *Memory) addNight(n night, s reports.Suite) {
 	m.Nights = slices.DeleteFunc(m.Nights, func(other night) bool { return other.Started.Equal(n.Started) })
+	m.followClasses(n)
 	m.Nights = append(m.Nights, n)
 	slices.SortStableFunc(m.Nights, func(a, b night) int { return a.Started.Compare(b.Started) })
 	m.Nights = m.Nights[max(0, len(m.Nights)-maxNights):]
@@ -86,6 +88,22 @@ func (m *Memory) addNight(n night, s reports.Suite) {
 		m.Latest[s.Name] = s
 	}
 	maps.DeleteFunc(m.Latest, func(_ string, last reports.Suite) bool { return n.Started.Sub(last.Started) > retired })
+}
+
+// followClasses renames the test cases of a job's earlier nights, so that each keeps its line on the page.
+func (m *Memory) followClasses(n night) {
+	tonight := slices.Sorted(maps.Keys(n.Cases))
+	for _, earlier := range m.Nights {
+		if earlier.Name != n.Name {
+			continue
+		}
+		for class, status := range maps.Clone(earlier.Cases) {
+			if current := tracking.CurrentClass(class, tonight); earlier.Cases[current] == "" {
+				delete(earlier.Cases, class)
+				earlier.Cases[current] = status
+			}
+		}
+	}
 }
 
 // leftOut returns the outcomes of the job's last night that did not pass, that no row stands for, and whose test cases

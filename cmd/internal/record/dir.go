@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -138,6 +140,13 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 func (d *Dir) recall(r Record) (b Background) {
 	if d.Nights.Memory != nil {
 		b = d.Nights.Memory.Recall(d.Path, r.night())
+	}
+	for _, j := range r.Jobs {
+		classes := slices.Sorted(maps.Keys(j.Builds)) // of all shards
+		for _, c := range j.Cases {
+			classes = append(classes, c.Class)
+		}
+		b.Rows.FollowClasses(j.SeriesName(), classes)
 	}
 	b.Tickets = d.Nights.Tickets
 	b.BuiltIn = d.Nights.BuiltIn

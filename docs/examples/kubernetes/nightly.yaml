@@ -1,5 +1,4 @@
 about: etcd and the built-in Raft under the default workloads and faults
-defaults: run
 fleet: netns
 flags: {time-limit: 3m}
 runs:

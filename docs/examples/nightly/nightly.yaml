@@ -1,6 +1,5 @@
 about: etcd, Consul and the built-in Raft in containers, under partitions, crashes and power failures
 findings: findings.yaml
-defaults: run
 fleet: docker
 runs:
   - name: default
