@@ -112,6 +112,9 @@ func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights
 	nights := record.Nights{Tickets: f.accept.Tickets(), OfSuite: f.ofSuite, BuiltIn: slices.Sorted(maps.Keys(a.Targets))}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}
+		if budget, err := f.flags.GetDuration("time-budget"); err == nil { // a merge has none
+			options.Patience = budget / 2 // the other half still tests something
+		}
 		options.Waiting = func() { fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the job that uses %s\n", f.dir) }
 		f.memory = memory.Open(cmd.Context(), a.system(), f.dir, options)
 		nights.Memory = f.memory

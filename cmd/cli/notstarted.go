@@ -78,6 +78,7 @@ func jobOf(cmd *cobra.Command, args []string) (job notStarted, ok bool) {
 	shard, _ := flags.GetString("shard")
 	listsOnly, _ := flags.GetBool("list")
 	job.options.Limit = int64(cmp.Or(limit, defaultMemoryLimit)) << 20
+	job.options.Patience = 10 * time.Second // the error has been printed, and the job must end
 	job.options.ReadOnly = shard != "" && shard != "1/1"
 
 	switch cmd.Name() {

@@ -135,7 +135,9 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 	}
 
 	s.Series = searchSeries(f.ofRuns)
+	opened := time.Now()
 	s.Nights = f.nights.open(cmd, f.app, s.Shards > 0)
+	s.Budget -= time.Since(opened).Truncate(time.Second) // the wait for another job
 	defer f.nights.close()
 	if f.nights.memory != nil {
 		s.Repeater = f.repeater(say, s.Target, slices.Concat(s.Args, s.Pin))

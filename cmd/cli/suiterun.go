@@ -83,7 +83,15 @@ func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []
 	if err := f.nights.check(f.out); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	d, err := record.Open(ctx, f.system(), f.out)
+	var deadline time.Time // the budget includes every wait for a lock
+	opening := ctx
+	if f.budget > 0 {
+		deadline = time.Now().Add(f.budget)
+		var cancel context.CancelFunc
+		opening, cancel = context.WithDeadline(ctx, deadline)
+		defer cancel()
+	}
+	d, err := record.Open(opening, f.system(), f.out)
 	if err != nil {
 		return usageUnlessInterrupted(cmd, err)
 	}
@@ -105,6 +113,7 @@ func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []
 	}
 
 	runner := f.suiteRunner(f.progress(cmd), cells)
+	runner.Deadline = deadline
 	runner.Warn = func(err error) { fmt.Fprintf(cmd.ErrOrStderr(), "warning: %v\n", err) }
 	err = runner.Run(ctx, d, plan)
 	if err == nil && d.Nights.Memory != nil {
@@ -123,13 +132,9 @@ func (f *suiteFlags) progress(cmd *cobra.Command) io.Writer {
 
 // suiteRunner returns a runner that prints each outcome as soon as it is known.
 func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runner {
-	var deadline time.Time
-	if f.budget > 0 {
-		deadline = time.Now().Add(f.budget)
-	}
 	terminal := console.IsTerminal(say)
 	return record.Runner{
-		Jobs: f.jobs, Deadline: deadline,
+		Jobs:    f.jobs,
 		Args:    func(i int) []string { return cells[i].Args() },
 		Seeks:   func(i int) ([]string, *reports.Conditions) { return soughtBy(cells[i]) },
 		AtLeast: func(i int) time.Duration { return f.atLeast(cells[i]) },

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -88,10 +89,11 @@ func Program(ctx context.Context, r Recipe, arch string, anew bool, log io.Write
 		fmt.Fprintf(log, "licence: %s\n", r.Licence)
 	}
 	progress := newPulse(log, r.Name)
-	built, notes, err := r.buildIn(ctx, arch, dir, progress)
+	building := progress.watch(ctx)
+	built, notes, err := r.buildIn(building, arch, dir, progress)
 	progress.stop()
 	if err != nil {
-		return "", err
+		return "", cmp.Or(context.Cause(building), err)
 	}
 	if err := os.WriteFile(path+notesSuffix, []byte(notes), 0o644); err != nil {
 		return "", err

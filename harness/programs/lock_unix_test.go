@@ -4,8 +4,11 @@ package programs
 
 import (
 	"context"
+	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -24,4 +27,23 @@ func TestLock(t *testing.T) {
 	unlock, err = lock(t.Context(), path)
 	require.NoError(t, err)
 	unlock()
+}
+
+func TestOnlyALiveHolderIsWaitedFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "lock")
+		unlock, err := lock(t.Context(), path)
+		require.NoError(t, err)
+		time.AfterFunc(3*lockPatience, unlock)
+		unlock, err = lock(t.Context(), path)
+		require.NoError(t, err)
+		unlock()
+
+		frozen, err := os.Open(path)
+		require.NoError(t, err)
+		defer frozen.Close()
+		require.NoError(t, syscall.Flock(int(frozen.Fd()), syscall.LOCK_EX))
+		_, err = lock(t.Context(), path)
+		require.ErrorContains(t, err, "is stuck")
+	})
 }

@@ -2,6 +2,7 @@ package programs
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"strconv"
@@ -13,11 +14,16 @@ import (
 // pulseInterval is the time between progress messages of a build.
 const pulseInterval = 10 * time.Second
 
+// buildPatience is how long a build may print nothing. A busy machine can take minutes to link a server.
+const buildPatience = 10 * time.Minute
+
 // pulse periodically reports how many packages a build has compiled, and the go command's last line.
 type pulse struct {
 	w     io.Writer
 	name  string
 	began time.Time
+	// stalled ends the build.
+	stalled *time.Timer
 
 	mu       sync.Mutex
 	last     string
@@ -47,12 +53,30 @@ func newPulse(w io.Writer, name string) *pulse {
 	return p
 }
 
-func (p *pulse) stop() { close(p.quit); p.wait.Wait() }
+// watch returns a context that ends if the build makes no progress. Call it before the first write.
+func (p *pulse) watch(ctx context.Context) context.Context {
+	ctx, cancel := context.WithCancelCause(ctx)
+	p.stalled = time.AfterFunc(buildPatience, func() {
+		cancel(fmt.Errorf("the build of %s has made no progress for %s", p.name, buildPatience))
+	})
+	return ctx
+}
+
+func (p *pulse) stop() {
+	if p.stalled != nil {
+		p.stalled.Stop()
+	}
+	close(p.quit)
+	p.wait.Wait()
+}
 
 // Write implements [io.Writer]. A line of the go command that is a single word names a compiled package.
 func (p *pulse) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.stalled != nil {
+		p.stalled.Reset(buildPatience)
+	}
 	p.part = append(p.part, b...)
 	for {
 		line, rest, whole := bytes.Cut(p.part, []byte{'\n'})

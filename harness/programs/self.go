@@ -98,7 +98,7 @@ func staticSelf(ctx context.Context, arch, dir string, progress io.Writer) (stri
 	}
 	pulse := newPulse(progress, "sunder")
 	defer pulse.stop()
-	program, err := buildSelf(ctx, info, arch, dir, pulse)
+	program, err := buildSelf(pulse.watch(ctx), info, arch, dir, pulse)
 	if err != nil && ctx.Err() == nil {
 		return "", fmt.Errorf("%s, and could not build one: %w\n%s", unsuited(info, arch), err, selfRemedy(arch))
 	}

@@ -1,5 +1,5 @@
 // Package dirlock locks directories between processes. The kernel releases a lock however its process ends. On a file
-// system without locks, every directory appears to be free.
+// system without locks, every directory appears to be free. Every wait has a deadline, and then returns [ErrHeld].
 package dirlock
 
 import (
@@ -19,6 +19,9 @@ var ErrHeld = errors.New("the directory is in use")
 
 // retryAfter is the pause between attempts. A blocking flock could not be cancelled.
 const retryAfter = 20 * time.Millisecond
+
+// patience limits a wait whose context has no deadline. It outlasts the end of a run that has lost its job.
+const patience = 5 * time.Minute
 
 // Try takes the exclusive lock of dir, or returns [ErrHeld].
 func Try(dir string) (unlock func() error, err error) { return try(dir, syscall.LOCK_EX) }
@@ -46,6 +49,11 @@ func Wait(ctx context.Context, dir string) error {
 }
 
 func acquire(ctx context.Context, dir string, mode int) (unlock func() error, err error) {
+	if _, limited := ctx.Deadline(); !limited {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, patience)
+		defer cancel()
+	}
 	for {
 		unlock, err := try(dir, mode)
 		if !errors.Is(err, ErrHeld) {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 )
@@ -42,4 +43,18 @@ func TestMissingDirectory(t *testing.T) {
 	_, err := Try(dir)
 	require.ErrorIs(t, err, fs.ErrNotExist)
 	require.NoError(t, Wait(t.Context(), dir))
+}
+
+func TestEveryWaitEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		unlock, err := Try(dir)
+		require.NoError(t, err)
+		_, err = Lock(t.Context(), dir)
+		require.ErrorIs(t, err, ErrHeld)
+		_, err = Share(t.Context(), dir)
+		require.ErrorIs(t, err, ErrHeld)
+		require.ErrorIs(t, Wait(t.Context(), dir), ErrHeld)
+		require.NoError(t, unlock())
+	})
 }

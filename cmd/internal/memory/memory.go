@@ -81,6 +81,8 @@ type Options struct {
 	ReadOnly bool
 	// Waiting, if set, is called if another job has locked the memory.
 	Waiting func()
+	// Patience limits the wait for other jobs. The default is an hour.
+	Patience time.Duration
 }
 
 // A Memory implements [record.Memory].
@@ -95,8 +97,8 @@ type Memory struct {
 	warnings []string
 }
 
-// Open locks and reads a memory, and waits while another job has it. It does not fail, because no fault of the memory
-// may keep a night from running: [Memory.Recall] has its warnings, and [Memory.Keep] its error.
+// Open locks and reads a memory, and waits for a while if another job has it. It does not fail, because no fault of the
+// memory may keep a night from running: [Memory.Recall] has its warnings, and [Memory.Keep] its error.
 func Open(ctx context.Context, sys record.System, path string, o Options) *Memory {
 	m := &Memory{Options: o, path: path, sys: sys, unlock: func() error { return nil }}
 	if !o.ReadOnly {
@@ -134,7 +136,9 @@ func (m *Memory) lock(ctx context.Context) error {
 		if m.Waiting != nil {
 			m.Waiting()
 		}
-		unlock, err = dirlock.Lock(ctx, m.path)
+		waiting, cancel := context.WithTimeout(ctx, cmp.Or(m.Patience, time.Hour))
+		defer cancel()
+		unlock, err = dirlock.Lock(waiting, m.path)
 	}
 	if err == nil {
 		m.unlock = unlock

@@ -39,7 +39,7 @@ func Load(ctx context.Context, sys System, dir string) (Record, error) {
 			}
 			// The run may have outlived its job, and still be writing its results.
 			run := filepath.Join(dir, a.Dir)
-			if err := dirlock.Wait(ctx, run); err != nil && ctx.Err() != nil {
+			if err := dirlock.Wait(ctx, run); errors.Is(err, dirlock.ErrHeld) {
 				return r, fmt.Errorf("wait for the run in %s: %w", run, err)
 			}
 			j.Attempts[k] = j.conclude(ctx, sys, dir, a, r.examine(ctx, sys, run), nil)

@@ -3,6 +3,7 @@ package record
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -135,7 +136,7 @@ func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 		a.Sought, a.ExampleHad = p.Seeks(i)
 	}
 	if p.Prepare != nil {
-		switch err := p.Prepare(ctx, i); {
+		switch err := p.prepare(ctx, i); {
 		case ctx.Err() != nil:
 			return a, nil //nolint:nilerr // the test case stays not run
 		case err != nil:
@@ -149,6 +150,20 @@ func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 	}
 	a, _, err = p.dir.Run(ctx, a, p.Args(i), p.AtMost(i))
 	return a, err
+}
+
+// prepare calls Prepare, which must end by the deadline.
+func (p *progress) prepare(ctx context.Context, i int) error {
+	if p.Deadline.IsZero() {
+		return p.Prepare(ctx, i)
+	}
+	ctx, cancel := context.WithDeadline(ctx, p.Deadline)
+	defer cancel()
+	err := p.Prepare(ctx, i)
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("the time budget ended before its server was ready: %w", err)
+	}
+	return err
 }
 
 func (p *progress) publish() {

@@ -104,7 +104,7 @@ func (s Scores) runDirs(name string) (dirs []string) {
 func (s Scores) RecoverAttempt(ctx context.Context, p score.Planned) error {
 	for _, dir := range s.runDirs(p.Dir) {
 		// The run may have outlived its score, and still be writing its results.
-		if err := dirlock.Wait(ctx, filepath.Join(s.Path, dir)); err != nil && ctx.Err() != nil {
+		if err := dirlock.Wait(ctx, filepath.Join(s.Path, dir)); errors.Is(err, dirlock.ErrHeld) {
 			return err
 		}
 

@@ -65,8 +65,13 @@ func (f *Fleet) startAgent(ctx context.Context, program string, r testcontainers
 		return nil, err
 	}
 	engine := f.engine.client
-	start := func() error { return engine.ContainerStart(ctx, a.id, dockercontainer.StartOptions{}) }
-	stream, err := engine.ContainerAttach(ctx, a.id,
+	start := func() error {
+		_, err := retried(ctx, func() (any, error) {
+			return nil, engine.ContainerStart(ctx, a.id, dockercontainer.StartOptions{})
+		})
+		return err
+	}
+	stream, err := engine.ContainerAttach(asStream(ctx), a.id,
 		dockercontainer.AttachOptions{Stream: true, Stdin: true, Stdout: true, Stderr: true})
 	if err != nil {
 		// Podman sets a container up when it is attached, and only a start says why that fails.
@@ -156,7 +161,8 @@ func (f *Fleet) makeVolume(ctx context.Context, name string) error {
 	ctx, cancel := uncancelled(ctx)
 	defer cancel()
 	options := volume.CreateOptions{Name: f.containerName(name), Labels: f.labels()}
-	if _, err := f.engine.client.VolumeCreate(ctx, options); err != nil {
+	_, err := retried(ctx, func() (volume.Volume, error) { return f.engine.client.VolumeCreate(ctx, options) })
+	if err != nil {
 		return fmt.Errorf("make a volume: %w", err)
 	}
 	return nil
@@ -188,7 +194,7 @@ func (f *Fleet) create(ctx context.Context, r testcontainers.ContainerRequest) (
 	}
 	ctx, cancel := uncancelled(ctx)
 	defer cancel()
-	c, err := provider.CreateContainer(ctx, r)
+	c, err := retried(ctx, func() (testcontainers.Container, error) { return provider.CreateContainer(ctx, r) })
 	if err != nil {
 		return "", err
 	}

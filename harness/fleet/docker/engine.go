@@ -66,7 +66,8 @@ func connect(ctx context.Context) (*Engine, error) {
 
 // dial connects to the engine at an address.
 func dial(ctx context.Context, host string) (*Engine, error) {
-	c, err := client.NewClientWithOpts(client.WithHost(host), client.WithVersionFromEnv())
+	c, err := client.NewClientWithOpts(client.WithHTTPClient(newHTTPClient()), client.WithHost(host),
+		client.WithDialContext(dialer(host, enginePatience)), client.WithVersionFromEnv())
 	if err != nil {
 		return nil, err
 	}
@@ -80,13 +81,13 @@ func dial(ctx context.Context, host string) (*Engine, error) {
 
 // look reads the engine's version and system information.
 func (e *Engine) look(ctx context.Context) error {
-	ping, err := e.client.Ping(ctx)
+	ping, err := retried(ctx, func() (types.Ping, error) { return e.client.Ping(ctx) })
 	if err != nil {
 		return err
 	}
 	e.client.NegotiateAPIVersionPing(ping)
 	e.api = e.client.ClientVersion()
-	if e.info, err = e.client.Info(ctx); err != nil {
+	if e.info, err = retried(ctx, func() (system.Info, error) { return e.client.Info(ctx) }); err != nil {
 		return err
 	}
 	version, _ := e.client.ServerVersion(ctx) // without an answer, it counts as Docker

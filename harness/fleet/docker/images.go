@@ -51,7 +51,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 
 // HasImage reports whether the engine has an image, and its id.
 func (e *Engine) HasImage(ctx context.Context, ref string) (id string, ok bool, err error) {
-	i, err := e.client.ImageInspect(ctx, ref)
+	i, err := retried(ctx, func() (image.InspectResponse, error) { return e.client.ImageInspect(ctx, ref) })
 	if cerrdefs.IsNotFound(err) {
 		return "", false, nil
 	}

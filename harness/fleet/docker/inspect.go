@@ -20,7 +20,7 @@ func (f *Fleet) watchEvents(ctx context.Context) {
 	watching, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	f.stopWatching = cancel
 	defer context.AfterFunc(ctx, cancel)() // ctx limits only the subscription
-	reported, failed := f.engine.client.Events(watching, events.ListOptions{Filters: filters.NewArgs(
+	reported, failed := f.engine.client.Events(asStream(watching), events.ListOptions{Filters: filters.NewArgs(
 		filters.Arg("event", string(events.ActionPause)), filters.Arg("event", string(events.ActionDisconnect)),
 	)})
 	go func() {

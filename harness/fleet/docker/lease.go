@@ -173,6 +173,8 @@ func lockCleanUp(ctx context.Context) (done func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
 	for {
 		err := lock(f)
 		if err == nil {
@@ -182,7 +184,7 @@ func lockCleanUp(ctx context.Context) (done func(), err error) {
 			return nil, errors.Join(err, f.Close())
 		}
 		if !wait.Sleep(ctx, 20*time.Millisecond) {
-			return nil, errors.Join(ctx.Err(), f.Close())
+			return nil, errors.Join(fmt.Errorf("wait for another clean-up: %w", ctx.Err()), f.Close())
 		}
 	}
 }

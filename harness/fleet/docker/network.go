@@ -31,7 +31,9 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 			Name: f.networkName(), Driver: "bridge", Labels: f.labels(),
 			IPAM: &network.IPAM{Config: []network.IPAMConfig{ipam}},
 		}
-		n, err := provider.CreateNetwork(making, request) //nolint:staticcheck // the successor cannot name a network
+		n, err := retried(making, func() (any, error) {
+			return provider.CreateNetwork(making, request) //nolint:staticcheck // the successor cannot name a network
+		})
 		cancel()
 		if err == nil {
 			f.network = n.(*testcontainers.DockerNetwork).ID

@@ -39,6 +39,8 @@ func (f *Fleet) prepare(ctx context.Context) (err error) {
 	if f.prepared {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, 2*enginePatience) // also for the agent, whose stream may be silent
+	defer cancel()
 	if f.place, err = leasePlace(); err != nil {
 		return fmt.Errorf("lease: %w", err)
 	}

@@ -43,6 +43,8 @@ func configuredEndpoints() (first, fallback []endpoint, err error) {
 // provider returns the testcontainers provider that creates containers and networks on the engine. It is made on
 // first use, because the library waits for an engine without a deadline.
 func (e *Engine) provider(ctx context.Context) (*testcontainers.DockerProvider, error) {
+	ctx, cancel := context.WithTimeout(ctx, enginePatience)
+	defer cancel()
 	var provider *testcontainers.DockerProvider
 	made := make(chan error, 1)
 	go func() {
@@ -89,7 +91,9 @@ func (e *Engine) makeProvider() (_ *testcontainers.DockerProvider, err error) {
 		return nil, err
 	}
 	// The library takes Moby's client, and closes its connections after each request.
-	c, err := client.New(client.WithHost(e.client.DaemonHost()), client.WithAPIVersion(e.api))
+	host := e.client.DaemonHost()
+	c, err := client.New(client.WithHTTPClient(newHTTPClient()), client.WithHost(host),
+		client.WithDialContext(dialer(host, enginePatience)), client.WithAPIVersion(e.api))
 	if err != nil {
 		return nil, err
 	}

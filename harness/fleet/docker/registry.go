@@ -73,6 +73,8 @@ func loginFor(ctx context.Context, ref string) (login, error) {
 	if err != nil {
 		return login{}, fmt.Errorf("image %q: %w", ref, err)
 	}
+	ctx, cancel := context.WithTimeout(ctx, enginePatience)
+	defer cancel()
 	found := make(chan login, 1)
 	go func() { // a credential helper may wait for the user, and the library takes no context
 		l := login{host: reference.Domain(name)}
