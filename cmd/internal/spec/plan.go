@@ -117,6 +117,11 @@ func (s *Spec) chooseSettings(system Target) (randomized Settings, err error) {
 	if err != nil {
 		return nil, err
 	}
+	maps.DeleteFunc(implied, func(name, _ string) bool { // a fleet may imply an option that only some targets have
+		ofTargets := slices.ContainsFunc(s.Parts.Owners[name], func(o Owner) bool { return o.Kind == "target" })
+		return ofTargets && !s.Parts.usedBy(name, []Owner{{"target", system.Name}})
+	})
+	s.auth = s.auth || implied["auth"] == "true"
 	if err := s.apply(implied); err != nil {
 		return nil, err
 	}
