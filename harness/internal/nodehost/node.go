@@ -34,7 +34,7 @@ type Config struct {
 	Backing string
 	// Can are the fleet's capabilities. Those in [Costly] matter here.
 	Can []capability.Name
-	// Failpoints is the address on loopback at which the process serves them.
+	// Failpoints is the address on loopback at which the process serves them, or the path of a Unix socket.
 	Failpoints string
 	// The clock runs Speed times as fast as real time, and was correct at Origin. A Speed of 0 means 1.
 	Speed  int
@@ -111,7 +111,12 @@ func Open(c Config, p *process.Node, thread process.Thread, hooks Hooks) (_ *Nod
 		if n.counters, err = filepath.Abs(c.Scratch + ".counters"); err != nil {
 			return nil, err
 		}
-		n.config.Env = append(n.config.Env, failpoint.Env+"="+c.Failpoints, failpoint.CountersEnv+"="+n.counters)
+		if strings.Contains(c.Failpoints, "/") { // the process has another working directory
+			if n.config.Failpoints, err = filepath.Abs(c.Failpoints); err != nil {
+				return nil, err
+			}
+		}
+		n.config.Env = append(n.config.Env, failpoint.Env+"="+n.config.Failpoints, failpoint.CountersEnv+"="+n.counters)
 	}
 	return n, nil
 }
@@ -179,6 +184,14 @@ func (n *Node) ClockSeen() bool { return n.clock != nil && n.clock.Seen() }
 
 func (n *Node) failpoints() *failpoint.Client {
 	return failpoint.New(func(ctx context.Context) (conn net.Conn, err error) {
+		if path := n.config.Failpoints; filepath.IsAbs(path) {
+			dir, err := os.Open(filepath.Dir(path)) // its path may be too long for the address of a socket
+			if err != nil {
+				return nil, err
+			}
+			defer dir.Close()
+			return new(net.Dialer).DialContext(ctx, "unix", fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(path)))
+		}
 		err = n.thread.Do(func() error { // so that the socket is created in the node's namespace
 			conn, err = new(net.Dialer).DialContext(ctx, "tcp4", n.config.Failpoints)
 			return err
