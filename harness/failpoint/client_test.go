@@ -13,7 +13,10 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	const serves = "github.com/sunder-dev/sunder/harness/failpoint.(*Process).serve" // until the program ends
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(serves))
+}
 
 // serve serves a process's handler, and returns a client for it and the server.
 func serve(t *testing.T, process http.Handler) (*Client, *httptest.Server) {

@@ -6,8 +6,10 @@ package failpoint
 import (
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -99,9 +101,29 @@ type setTrap struct {
 func Serve() *Process {
 	p := &Process{started: time.Now()}
 	if addr := os.Getenv(Env); addr != "" {
-		go func() { fmt.Fprintln(os.Stderr, "sunder: serve failpoints:", http.ListenAndServe(addr, p)) }()
+		go func() { fmt.Fprintln(os.Stderr, "sunder: serve failpoints:", p.serve(addr)) }()
 	}
 	return p
+}
+
+// serve serves the failpoints at a TCP address, or at a Unix socket if addr is a path.
+func (p *Process) serve(addr string) error {
+	if !filepath.IsAbs(addr) {
+		return http.ListenAndServe(addr, p)
+	}
+
+	// The address of a socket has only about 100 bytes, so it names the directory by a descriptor.
+	dir, err := os.Open(filepath.Dir(addr))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	_ = os.Remove(addr) // a killed process may have left it
+	l, err := net.Listen("unix", fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(addr)))
+	if err != nil {
+		return err
+	}
+	return http.Serve(l, p)
 }
 
 // Site is a failpoint in the code.

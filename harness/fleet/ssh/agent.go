@@ -40,13 +40,8 @@ func (r role) dataDir() string { return fmt.Sprintf("data-%d-%s", r.Port, r.Addr
 // scratchDir has the page of the node's clock, and the backup of damaged files.
 func (r role) scratchDir() string { return r.dataDir() + ".scratch" }
 
-// failpoints returns the address on loopback at which the node serves them. It ends like the host's address, and has
-// the run's last port, which no server uses. The guard's lock keeps other runs from that port.
-func (r role) failpoints() netip.AddrPort {
-	address := r.Address.As4()
-	address[0] = 127
-	return netip.AddrPortFrom(netip.AddrFrom4(address), r.Port+ports-1)
-}
+// failpoints returns the Unix socket at which the node serves them. Only the user can enter its directory.
+func (r role) failpoints() string { return r.scratchDir() + "/failpoints" }
 
 // cleanUp removes what an agent of this role leaves on its host.
 func (r role) cleanUp() error {

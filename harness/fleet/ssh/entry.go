@@ -50,7 +50,8 @@ var _ interface {
 	provider.Preparer
 } = (*options)(nil)
 
-// Implied returns the number of nodes, if a file is named.
+// Implied returns the number of nodes, if a file is named. The servers listen on real addresses, so they also get TLS
+// and authentication if the target has them.
 func (o *options) Implied(fixed bool, nodes int) (map[string]string, error) {
 	if o.path == "" {
 		return nil, nil
@@ -62,7 +63,7 @@ func (o *options) Implied(fixed bool, nodes int) (map[string]string, error) {
 	case fixed && nodes > len(file.Hosts):
 		return nil, fmt.Errorf("--hosts: %d nodes need as many hosts, but the file has %d", nodes, len(file.Hosts))
 	}
-	return map[string]string{"fleet": "ssh", "nodes": strconv.Itoa(len(file.Hosts))}, nil
+	return map[string]string{"fleet": "ssh", "nodes": strconv.Itoa(len(file.Hosts)), "tls": "true", "auth": "true"}, nil
 }
 
 // Check implements [provider.Options].

@@ -52,7 +52,7 @@ func (n *hostNode) newNode(s node.Spec, log io.Writer) *nodeagent.Node {
 	return nodeagent.NewNode(s, nodeagent.NodeConfig{
 		Host: nodehost.Config{
 			DataDir: r.dataDir(), Scratch: r.scratchDir() + "/node", Can: n.fleet.Can(),
-			Failpoints: r.failpoints().String(),
+			Failpoints: r.failpoints(),
 		},
 		Addr: n.addr, Log: log, Locate: n.locate, Lose: n.fleet.lose,
 	})

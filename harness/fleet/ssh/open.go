@@ -63,10 +63,6 @@ func open(
 	if err != nil {
 		return nil, nil, err
 	}
-	facts := map[string]string{}
-	for _, n := range f.nodes {
-		facts["host_"+n.name] = n.host + " " + n.address.String()
-	}
 	if err := f.each(func(n *hostNode) error { return n.connect(ctx) }); err != nil {
 		return nil, nil, errors.Join(err, f.Close())
 	}
@@ -74,7 +70,7 @@ func open(
 	if run.Target.Self {
 		f.program = f.programs[agentProgram]
 	}
-	return f, facts, nil
+	return f, nil, nil
 }
 
 // wanted returns the capabilities that the run's faults may need and its programs support. A program that sunder did
