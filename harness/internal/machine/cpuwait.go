@@ -64,7 +64,7 @@ func waitShare(before, now map[string]time.Duration, over time.Duration) float64
 // cpuWaits returns how long each thread has waited for a CPU, by the process ID of its node.
 func cpuWaits(nodes []Process) map[int]map[string]time.Duration {
 	waits := make(map[int]map[string]time.Duration)
-	for pid, p := range descendants(pids(nodes)) {
+	for pid, p := range readProcesses().descendants(pids(nodes)) {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid)) // the pattern is well-formed
 		for _, thread := range threads {
 			var ran, waited time.Duration

@@ -38,6 +38,7 @@ func Watch(nodes []Process, stalled func(history.Stall)) (stop func() history.Ma
 	var wait sync.WaitGroup
 	var late histogram
 	use := newUsage(nodes)
+	watched.Store(use, nil)
 	wait.Go(func() {
 		for sampled := time.Now(); ; {
 			due := time.Now().Add(timerInterval)
@@ -62,6 +63,7 @@ func Watch(nodes []Process, stalled func(history.Stall)) (stop func() history.Ma
 		wait.Wait()
 		m := history.Machine{LateP99: late.quantile(0.99), LateMax: late.max}
 		use.sample()
+		watched.Delete(use)
 		use.setShares(&m)
 		return m
 	}
@@ -71,9 +73,9 @@ func Watch(nodes []Process, stalled func(history.Stall)) (stop func() history.Ma
 type usage struct {
 	nodes            []Process
 	unknown          bool
-	last             map[int]uint64 // by process, at the last sample
-	busy, idle       uint64         // of the machine, at the last sample
-	ours, used, free uint64         // since the first sample
+	last             processTable // at the last sample
+	busy, idle       uint64       // of the machine, at the last sample
+	ours, used, free uint64       // since the first sample
 }
 
 func newUsage(nodes []Process) *usage {
@@ -82,17 +84,45 @@ func newUsage(nodes []Process) *usage {
 	}
 	busy, idle, ok := machineTicks()
 	u := &usage{nodes: nodes, unknown: !ok, busy: busy, idle: idle}
-	u.last = u.ticksOfRun()
+	u.last = readProcesses()
 	return u
 }
 
-// ticksOfRun returns the CPU time of the controller, the nodes, and their descendants, by process ID.
-func (u *usage) ticksOfRun() map[int]uint64 {
-	ticks := make(map[int]uint64)
-	for pid, p := range descendants(append(pids(u.nodes), os.Getpid())) {
-		ticks[pid] = p.ticks
+// watched has the usages of the runs in this process, as keys. Parallel Go tests have one each.
+var watched sync.Map
+
+// otherRuns returns the number of other runs in this process, and the processes of their nodes.
+func (u *usage) otherRuns() (runs int, nodes []int) {
+	for key := range watched.Range {
+		if other := key.(*usage); other != u {
+			runs++
+			nodes = append(nodes, pids(other.nodes)...)
+		}
 	}
-	return ticks
+	return runs, nodes
+}
+
+// ticksOfRun returns the CPU time since an earlier table of the controller, the nodes, their descendants and their
+// helpers. Runs that share the controller get equal parts of its time, and none of each other's nodes.
+func (t processTable) ticksOfRun(earlier processTable, controller int, nodes, otherNodes []int, runs int) (sum uint64) {
+	own := map[int]bool{}
+	for pid, p := range t.descendants(slices.Concat(nodes, otherNodes, []int{controller})) {
+		own[pid] = !slices.Contains(otherNodes, p.root)
+	}
+	for _, pid := range t.helpers(controller, nodes) {
+		own[pid] = true
+	}
+
+	for pid, p := range t {
+		ticks := p.ticks - min(earlier[pid].ticks, p.ticks)
+		if pid == controller {
+			ticks /= uint64(runs)
+		}
+		if own[pid] {
+			sum += ticks
+		}
+	}
+	return sum
 }
 
 func (u *usage) sample() {
@@ -106,10 +136,9 @@ func (u *usage) sample() {
 	}
 	u.used, u.free = u.used+busy-u.busy, u.free+idle-u.idle
 	u.busy, u.idle = busy, idle
-	now := u.ticksOfRun()
-	for pid, ticks := range now {
-		u.ours += ticks - min(u.last[pid], ticks)
-	}
+	now := readProcesses()
+	others, otherNodes := u.otherRuns()
+	u.ours += now.ticksOfRun(u.last, os.Getpid(), pids(u.nodes), otherNodes, others+1)
 	u.last = now
 }
 

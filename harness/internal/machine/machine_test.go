@@ -62,3 +62,23 @@ func TestUsageUnavailable(t *testing.T) {
 	u.setShares(&m)
 	require.Zero(t, m)
 }
+
+func TestTicksOfRun(t *testing.T) {
+	const controller = 10
+	table := processTable{
+		1: {"init", 0, 1000}, 2: {"dockerd", 1, 1}, 3: {"stranger", 1, 1000},
+		4: {"shim", 1, 2}, 5: {"sunder", 4, 4}, 6: {"etcd", 5, 8},
+		controller: {"sunder", 1, 32}, 11: {"etcd", controller, 64}, 12: {"etcd", controller, 128},
+	}
+	for name, c := range map[string]struct {
+		nodes, otherNodes []int
+		runs              int
+		want              uint64
+	}{
+		"processes":      {[]int{11, 12, 0}, nil, 1, 32 + 64 + 128},
+		"a container":    {[]int{6}, nil, 1, 1 + 2 + 4 + 8 + 32 + 64 + 128},
+		"parallel tests": {[]int{11}, []int{12}, 2, 16 + 64},
+	} {
+		require.Equal(t, c.want, table.ticksOfRun(nil, controller, c.nodes, c.otherNodes, c.runs), name)
+	}
+}

@@ -29,31 +29,66 @@ type descendant struct {
 	ticks uint64
 }
 
-// descendants returns the given processes and all their descendants, by process ID.
-func descendants(roots []int) map[int]descendant {
-	all, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
-	parents, found := make(map[int]int), make(map[int]descendant)
+// A process has what /proc says about one.
+type process struct {
+	name   string
+	parent int
+	ticks  uint64
+}
+
+// A processTable has all processes, by their IDs.
+type processTable map[int]process
+
+func readProcesses() processTable {
+	all, _ := os.ReadDir("/proc") // other systems have none
+	table := processTable{}
 	for _, f := range all {
 		if pid, err := strconv.Atoi(f.Name()); err == nil {
-			if parent, used, ok := processTicks(pid); ok {
-				parents[pid], found[pid] = parent, descendant{ticks: used}
+			if p, ok := readProcess(pid); ok {
+				table[pid] = p
 			}
 		}
 	}
-	for pid, p := range found {
-		p.root = pid
-		for p.root > 0 && !slices.Contains(roots, p.root) { // the first process of a PID namespace has the parent 0
-			p.root = parents[p.root]
-		}
-		found[pid] = p
-		if p.root == 0 {
-			delete(found, pid)
+	return table
+}
+
+// lineage returns a process and its ancestors. The first process of a PID namespace has the parent 0.
+func (t processTable) lineage(pid int) (all []int) {
+	for ; pid > 0 && !slices.Contains(all, pid); pid = t[pid].parent {
+		all = append(all, pid)
+	}
+	return all
+}
+
+// descendants returns the given processes and all their descendants, by process ID.
+func (t processTable) descendants(roots []int) map[int]descendant {
+	found := make(map[int]descendant)
+	for pid, p := range t {
+		lineage := t.lineage(pid)
+		if i := slices.IndexFunc(lineage, func(pid int) bool { return slices.Contains(roots, pid) }); i >= 0 {
+			found[pid] = descendant{root: lineage[i], ticks: p.ticks}
 		}
 	}
 	return found
+}
+
+// engineDaemons are the programs of Docker that copy a container's output, without being among its ancestors.
+var engineDaemons = []string{"dockerd", "containerd"}
+
+// helpers returns the processes that work for nodes in containers: their agents, their shims and the engine.
+func (t processTable) helpers(controller int, nodes []int) (all []int) {
+	shared := t.lineage(controller)
+	for _, node := range nodes {
+		if lineage := t.lineage(node); len(lineage) > 1 && !slices.Contains(lineage, controller) {
+			all = append(all, slices.DeleteFunc(lineage[1:], func(pid int) bool { return slices.Contains(shared, pid) })...)
+		}
+	}
+	for pid, p := range t {
+		if len(all) > 0 && slices.Contains(engineDaemons, p.name) {
+			all = append(all, pid)
+		}
+	}
+	return all
 }
 
 // machineTicks returns how long the CPUs have been busy and idle since boot.
@@ -78,19 +113,19 @@ func machineTicks() (busy, idle uint64, ok bool) {
 	return busy, idle, len(fields) > 8
 }
 
-// processTicks returns the parent and the CPU time of a process.
-func processTicks(pid int) (parent int, ticks uint64, ok bool) {
+func readProcess(pid int) (p process, ok bool) {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
-		return 0, 0, false
+		return p, false
 	}
 	// The name in parentheses may contain any character.
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	if len(fields) < 13 {
-		return 0, 0, false
+	begin, end := bytes.IndexByte(text, '('), bytes.LastIndexByte(text, ')')
+	fields := strings.Fields(string(text[end+1:]))
+	if len(fields) < 13 || end <= begin {
+		return p, false
 	}
-	parent, err = strconv.Atoi(fields[1])
+	parent, err := strconv.Atoi(fields[1])
 	user, err1 := strconv.ParseUint(fields[11], 10, 64)
 	system, err2 := strconv.ParseUint(fields[12], 10, 64)
-	return parent, user + system, errors.Join(err, err1, err2) == nil
+	return process{string(text[begin+1 : end]), parent, user + system}, errors.Join(err, err1, err2) == nil
 }
