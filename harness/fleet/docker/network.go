@@ -29,7 +29,9 @@ func (f *Fleet) makeNetwork(ctx context.Context) (netip.Prefix, error) {
 		ipam := network.IPAMConfig{Subnet: subnet, Gateway: subnet.Addr().Next()}
 		request := testcontainers.NetworkRequest{ //nolint:staticcheck // the successor cannot name a network
 			Name: f.networkName(), Driver: "bridge", Labels: f.labels(),
-			IPAM: &network.IPAM{Config: []network.IPAMConfig{ipam}},
+			// No route leads out of an internal network. But it cannot publish ports, and Podman may give it no gateway.
+			Internal: f.engine.direct() && !f.engine.podman,
+			IPAM:     &network.IPAM{Config: []network.IPAMConfig{ipam}},
 		}
 		n, err := retried(making, func() (any, error) {
 			return provider.CreateNetwork(making, request) //nolint:staticcheck // the successor cannot name a network
