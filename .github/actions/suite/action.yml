@@ -58,10 +58,12 @@ runs:
           GOWORK=off go -C "$GITHUB_ACTION_PATH/../../.." install ./cmd/sunder
         fi
     - name: Allow unprivileged user namespaces
+      id: namespaces
       shell: bash
       run: |
         if [ "$(sysctl -n kernel.apparmor_restrict_unprivileged_userns 2>/dev/null)" = 1 ]; then
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+          echo lifted=true >>"$GITHUB_OUTPUT"
         fi
     - name: Restore the servers that earlier runs built
       id: restored
@@ -154,6 +156,10 @@ runs:
           ;;
         *) echo "::error::give either suite or search" && exit 254 ;;
         esac
+    - name: Restrict user namespaces again
+      if: always() && steps.namespaces.outputs.lifted == 'true'
+      shell: bash
+      run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=1
     - name: Complete a night that was cut short
       if: always() && steps.suite.outputs.name
       shell: bash
