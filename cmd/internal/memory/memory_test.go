@@ -686,3 +686,27 @@ func TestAFindingWithAFormerSignatureInUseStays(t *testing.T) {
 	}
 	require.ElementsMatch(t, []string{former, narrower}, signatures)
 }
+
+func TestAMemoryFollowsTheNamesOfDefaults(t *testing.T) {
+	const former, current = "raft/auto/register/mix nodes=3", "raft/auto/(default)/(default) nodes=3"
+	n := newNightly(t)
+	n.class = former
+	n.night(bugA)
+	n.class = current
+	row := n.night(bugA).Rows[0]
+	require.Len(t, row.Sources, 1)
+	require.Equal(t, current, row.Sources[0].Class)
+	require.Equal(t, 2, row.Sources[0].Hits)
+
+	s, err := readState(filepath.Join(n.path, File))
+	require.NoError(t, err)
+	require.Contains(t, s.Nights[0].Cases, current)
+}
+
+func TestANightEndsAlthoughItsMemoryIsInUse(t *testing.T) {
+	n := newNightly(t)
+	other := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
+	defer other.Close()
+	n.Patience = time.Millisecond
+	require.Equal(t, reports.Broken, n.night(valid).Worst())
+}

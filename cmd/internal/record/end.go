@@ -278,7 +278,7 @@ func (r Results) violations() (all []Violation) {
 	for _, result := range r.Results {
 		for _, f := range result.Findings {
 			described[f.Signature] = cmp.Or(described[f.Signature], f.Anomaly.Why)
-			known[f.Signature] = cmp.Or(known[f.Signature], knownBugOf(f))
+			known[f.Signature] = cmp.Or(known[f.Signature], r.knownBugsOf(f))
 			shownAt[f.Signature] = cmp.Or(shownAt[f.Signature], f.At)
 		}
 	}
@@ -299,13 +299,19 @@ func (r Results) violations() (all []Violation) {
 	return all
 }
 
-// knownBugOf returns the sentence with which a report names the target's bug that a finding may be, or "".
-func knownBugOf(f checking.Finding) string {
+// knownBugsOf returns the sentences with which a report names the target's bugs that a finding may be, or "".
+func (r Results) knownBugsOf(f checking.Finding) string {
 	if f.Known == nil || f.Known.Ref == "" {
 		return ""
 	}
-	sentences := checkers.KnownBugs(&history.History{}, []checking.Result{{Findings: []checking.Finding{f}}})
-	return prose.Capital(foreign.Clip(sentences[0], maxWhy)) + "."
+	h := cmp.Or(r.history, &history.History{})
+	ofRun := checkers.KnownBugs(h, nil)
+	sentences := checkers.KnownBugs(h, []checking.Result{{Findings: []checking.Finding{f}}})
+	sentences = slices.DeleteFunc(sentences, func(s string) bool { return slices.Contains(ofRun, s) })
+	for i, sentence := range sentences {
+		sentences[i] = prose.Capital(foreign.Clip(sentence, maxWhy)) + "."
+	}
+	return strings.Join(sentences, " ")
 }
 
 // conclude returns an attempt in the directory root with its end.
@@ -324,15 +330,18 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 		end.seek(a, e.results.Summary)
 		end.count(a, e.results.Summary)
 	}
-	if end.Status == reports.Failed && len(end.Violations) > 0 && !p.expectation(a).AllowsViolation() {
+	// A ticket for the same signature is about another bug than the one whose regression test has failed.
+	isSought := func(v Violation) bool { return slices.ContainsFunc(a.Sought, v.Names().Has) }
+	hasRegressed := a.Role == OfCase && slices.ContainsFunc(end.Violations, isSought)
+	if end.Status == reports.Failed && len(end.Violations) > 0 && !p.expectation(a).AllowsViolation() && !hasRegressed {
 		end.excuse(ctx, sys, filepath.Join(root, a.Dir), e.results.Trouble)
 	}
 
 	ignored := history.KnownBug{Signatures: a.Ignored}
 	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
 		isIgnored := ignored.Causes(v.Signature) || v.Names().FormerlyListed(ignored.Causes)
-		isSought := slices.ContainsFunc(a.Sought, v.Names().Has) // it has shown although the job avoids that bug
-		return isIgnored && !isSought || v.Expected && (a.Role == Repeat || a.Role == Replay)
+		// A sought one has shown although the job avoids that bug.
+		return isIgnored && !isSought(v) || v.Expected && (a.Role == Repeat || a.Role == Replay)
 	})
 	a.End = &end
 	return a

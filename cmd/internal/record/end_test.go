@@ -1,8 +1,10 @@
 package record
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -44,4 +46,33 @@ func TestARepeatKeepsTheAvoidedBugThatItSeeks(t *testing.T) {
 	a := Attempt{Role: Repeat, Sought: []string{sought}, Ignored: []string{other, sought}}
 	a = plan.conclude(t.Context(), Machine{}, t.TempDir(), a, evidence{results: &Results{Summary: summary}}, nil)
 	require.Equal(t, []string{sought}, a.End.Signatures())
+}
+
+func TestNoTicketCoversTheFindingOfARegressionTest(t *testing.T) {
+	const sought = "linear/stale-read"
+	results := Results{Summary: reports.Summary{Verdict: checking.Invalid, Signatures: []string{sought}}}
+	plan := Plan{Cases: []reports.Outcome{{Expect: "valid"}}}
+	for finding, acceptable := range map[string]bool{sought: false, "log/panic": true} {
+		a := Attempt{Role: OfCase, Sought: []string{finding}}
+		a = plan.conclude(t.Context(), Machine{}, t.TempDir(), a, evidence{results: &results}, nil)
+		require.Equal(t, acceptable, a.End.Excused != nil, finding)
+	}
+}
+
+func TestAViolationNamesAllKnownBugs(t *testing.T) {
+	const signature = "recovery/no-recovery"
+	bugs := []history.KnownBug{
+		{ID: "a", Ref: "a", About: "first bug", Signatures: []string{signature}},
+		{ID: "b", Ref: "b", About: "second bug", Signatures: []string{signature}},
+		{ID: "c", Ref: "c", About: "third bug", Signatures: []string{"log/panic"}, Avoided: "no disk errors"},
+	}
+	test, err := json.Marshal(history.Test{Version: 1, Target: "raft", KnownBugs: bugs})
+	require.NoError(t, err)
+	h, _, err := history.Read(strings.NewReader(`{"index":0,"at":0,"process":-3,"kind":"note","f":"test","value":`+string(test)+"}\n"), "h")
+	require.NoError(t, err)
+
+	said := Results{history: h}.knownBugsOf(checking.Finding{Signature: signature, Known: &bugs[0]})
+	require.Contains(t, said, "first bug")
+	require.Contains(t, said, "second bug")
+	require.NotContains(t, said, "third bug")
 }

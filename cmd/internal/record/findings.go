@@ -35,7 +35,8 @@ func (n *night) add(group *searches, j Job, a Attempt) {
 	e := a.End
 	run := tracking.Run{
 		Number: len(n.runs), Carried: a.Carried, Started: a.Started, Server: e.Server, Source: a.Source, Of: a.Example,
-		Judged: e.Status == reports.Passed || len(e.Violations) > 0, Unacceptable: e.Excused == nil,
+		Judged:       e.Status == reports.Passed || len(e.Violations) > 0 || e.Reason == checking.BugMissed,
+		Unacceptable: e.Excused == nil,
 	}
 	run.Example = tracking.Example{
 		ID: fmt.Sprintf("%s-%d", a.Started.UTC().Format("20060102T150405.000000"), a.Number), Dir: a.Dir,

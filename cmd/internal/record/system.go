@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder"
@@ -47,6 +48,9 @@ type Results struct {
 	Trouble string
 	Summary reports.Summary
 	Results []checking.Result
+
+	// history lists all known bugs, of which a finding has only the first. It may be nil.
+	history *history.History
 }
 
 func readResults(dir string) (Results, error) {
@@ -61,6 +65,11 @@ func readResults(dir string) (Results, error) {
 	}
 	if err != nil {
 		return r, fmt.Errorf("%s is damaged: %w", path, err)
+	}
+
+	isKnown := func(f checking.Finding) bool { return f.Known != nil && f.Known.Ref != "" }
+	if slices.ContainsFunc(r.Results, func(c checking.Result) bool { return slices.ContainsFunc(c.Findings, isKnown) }) {
+		r.history, _, _ = history.ReadDir(dir) // a later check reports any damage
 	}
 	return r, nil
 }
@@ -130,7 +139,7 @@ func (m Machine) Check(ctx context.Context, dir string, accepted []string) (Resu
 	if live := h.Notes().Findings; len(live) > 0 && accepted == nil && summary.Verdict != checking.Invalid {
 		return Results{}, fmt.Errorf("it records a violation that could not be confirmed: %s", live[0].Why)
 	}
-	return Results{Summary: summary, Results: results}, nil
+	return Results{Summary: summary, Results: results, history: h}, nil
 }
 
 // Report implements [System].

@@ -39,7 +39,7 @@ type Run struct {
 	Violations []Violation
 	// Unacceptable says that no ticket can let it pass, as when its test case forbids a signature.
 	Unacceptable bool
-	// Judged says that it has passed or has a violation.
+	// Judged says that it has passed, has a violation, or has only missed a planted bug.
 	Judged bool
 	// Stopped names the checkers that stopped at an accepted finding, in a history of so many Calls.
 	Stopped []string
