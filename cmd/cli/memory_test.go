@@ -97,7 +97,7 @@ func TestAFindingIsRepeatedByTheMostSimilarTestCase(t *testing.T) {
 	require.NoError(t, err)
 	class, err := f.classFor("etcd", tracking.Source{Class: "etcd@v3.6.15/auto/register/kill"}, s.Cells)
 	require.NoError(t, err)
-	require.Equal(t, "etcd@v3.6.16/auto/register/kill", class)
+	require.Equal(t, "etcd@v3.6.16/auto/(default)/kill", class)
 
 	_, err = f.classFor("consul", tracking.Source{Class: class}, s.Cells)
 	require.ErrorIs(t, err, repeats.ErrNoTarget)

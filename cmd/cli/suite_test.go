@@ -69,7 +69,7 @@ runs:
 	require.Contains(t, stdout, "mine: 1 passed, 1 failed, 0 unknown, 1 errors, 0 not run")
 	require.Contains(t, stdout, "a violation was expected, and none was found")
 	require.Equal(t, filepath.Join(out, "index.html"), lastLine(stdout))
-	require.Contains(t, stderr, "::error title=raft/auto/register/none seed 1::failed: a violation was expected")
+	require.Contains(t, stderr, "::error title=raft/auto/(default)/none seed 1::failed: a violation was expected")
 	for _, path := range []string{summary, filepath.Join(out, "summary.md")} {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
@@ -213,7 +213,7 @@ func TestTheFleetOfASuite(t *testing.T) {
 	t.Setenv("GITHUB_ACTIONS", "")
 	t.Chdir(t.TempDir())
 	file := writeFile(t, "s.yaml", "fleet: docker\nruns: [{seed: 1}, {fleet: local, flags: {time-limit: 9s}}]")
-	require.Equal(t, "valid    raft/docker/register/mix seed 1\nvalid    raft/local/register/mix time-limit=9s seed 1\n",
+	require.Equal(t, "valid    raft/docker/(default)/(default) seed 1\nvalid    raft/local/(default)/(default) time-limit=9s seed 1\n",
 		requireExit(t, child.Valid, "suite", file, "--list"))
 
 	stdout := requireExit(t, child.Unknown, "suite", file, "--fleet", "local", "--time-limit", "7s", "--time-budget", "1s")

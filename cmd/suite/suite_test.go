@@ -169,7 +169,7 @@ func TestParseRefuses(t *testing.T) {
 		"runs:\n  - flags:\n      bugg: stale-read":      `s.yaml:3:13: there is no flag "bugg"`,
 		"flags:\n  bugg: stale-read\nruns:\n  - seed: 1": `s.yaml:2:9: there is no flag "bugg"`,
 		"runs:\n  - seed: 1\n  - target: [raft, mysql]":  `raft/auto/register/mix seed 1 is there twice`,
-		"runs:\n  - seed: 1\n    target: [raft, mysql]":  `mysql/auto/register/mix seed 1: unknown target "mysql"`,
+		"runs:\n  - seed: 1\n    target: [raft, mysql]":  `mysql/auto/(default)/(default) seed 1: unknown target "mysql"`,
 		"runs:\n  - seed: 1\n    flags: {seed: 2}":       "seed is not allowed among the flags of a suite",
 		"runs:\n  - seed: 1\n    seed: 2":                "s.yaml: [3:5]",
 		"runs:\n  - seed: 1\n---\nruns:\n  - seed: 2":    "s.yaml:4:5: the file has a second YAML document",

@@ -22,8 +22,10 @@ const enginePatience = time.Minute
 
 // newHTTPClient returns a client with a connection for each request, so that a deadline belongs to that request.
 func newHTTPClient() *http.Client {
+	var plain http.Protocols // HTTP/2 would add TLS settings, which the engine's client takes as a request for HTTPS
+	plain.SetHTTP1(true)
 	return &http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true},
+		Transport:     &http.Transport{DisableKeepAlives: true, Protocols: &plain},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }

@@ -122,7 +122,7 @@ func TestClocksAndFailpointsNeedARequestAndABuiltProgram(t *testing.T) {
 	require.ElementsMatch(t, []capability.Name{capability.NodeClock, capability.NodeFailpoint}, lacks(capabilities, "own"))
 }
 
-func TestFailpointsAreOnLoopback(t *testing.T) {
+func TestFailpointsAreInThePrivateDirectory(t *testing.T) {
 	r := role{Address: netip.MustParseAddr("192.0.2.9"), Port: defaultPort}
-	require.Equal(t, "127.0.2.9:7008", r.failpoints().String())
+	require.Equal(t, r.scratchDir()+"/failpoints", r.failpoints())
 }

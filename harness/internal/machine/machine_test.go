@@ -33,10 +33,10 @@ func TestUsage(t *testing.T) {
 		t.Skip("there is no /proc")
 	}
 	u := newUsage(nil)
-	_, before, ok := processTicks(os.Getpid())
+	before, ok := readProcess(os.Getpid())
 	require.True(t, ok)
-	for now := before; now < before+10; { // a tenth of a second of work
-		_, now, ok = processTicks(os.Getpid())
+	for now := before; now.ticks < before.ticks+10; { // a tenth of a second of work
+		now, ok = readProcess(os.Getpid())
 		require.True(t, ok)
 	}
 	u.sample()
@@ -48,10 +48,11 @@ func TestUsage(t *testing.T) {
 	require.NoError(t, worker.Start())
 	defer func() { _ = worker.Wait() }()
 	defer func() { require.NoError(t, worker.Process.Kill()) }()
-	require.Eventually(t, func() bool { return u.ticksOfRun()[worker.Process.Pid] > 0 }, 10*time.Second, 10*time.Millisecond)
-	require.NotContains(t, u.ticksOfRun(), os.Getppid())
+	own := func() map[int]descendant { return readProcesses().descendants([]int{os.Getpid()}) }
+	require.Eventually(t, func() bool { return own()[worker.Process.Pid].ticks > 0 }, 10*time.Second, 10*time.Millisecond)
+	require.NotContains(t, own(), os.Getppid())
 	require.InDelta(t, 1, m.Idle+m.Ours+m.Others, 0.01)
-	_, _, ok = processTicks(-1)
+	_, ok = readProcess(-1)
 	require.False(t, ok)
 }
 
