@@ -144,9 +144,8 @@ func (s *Spec) implied(target target.Entry) (Settings, error) {
 			maps.DeleteFunc(settings, func(name, _ string) bool {
 				return s.Given[name] && (name != "fleet" || s.Fleet != FleetAuto) || name == "nemesis" && s.pins(name)
 			})
-			if s.Profile == ProfileFailover { // it names its faults
+			if s.Profile == ProfileFailover { // it randomizes nothing either
 				delete(settings, "profile")
-				delete(settings, "nemesis")
 			}
 			maps.Copy(implied, settings)
 		}
