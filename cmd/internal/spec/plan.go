@@ -121,6 +121,9 @@ func (s *Spec) chooseSettings(system Target) (randomized Settings, err error) {
 		ofTargets := slices.ContainsFunc(s.Parts.Owners[name], func(o Owner) bool { return o.Kind == "target" })
 		return ofTargets && !s.Parts.usedBy(name, []Owner{{"target", system.Name}})
 	})
+	if s.Given["server-config"] { // the user's file decides whether TLS is used
+		delete(implied, "tls")
+	}
 	s.auth = s.auth || implied["auth"] == "true"
 	if err := s.apply(implied); err != nil {
 		return nil, err
