@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -191,6 +192,8 @@ func TestStoredRunsCanBeRepeated(t *testing.T) {
 
 func TestStoredSuites(t *testing.T) {
 	eachStored(t, "suite", func(t *testing.T, dir string) {
+		requireExit(t, child.Valid, "suite", filepath.Join(dir, "suite.yaml"), "--list")
+		upgradeSuite(t, filepath.Join(dir, "suite.yaml"))
 		listed := requireExit(t, child.Valid, "suite", filepath.Join(dir, "suite.yaml"), "--list")
 		shards, err := filepath.Glob(filepath.Join(dir, "shard-*"))
 		require.NoError(t, err)
@@ -350,6 +353,7 @@ func TestStoredRecords(t *testing.T) {
 		stored, err := reports.ReadSuite("night")
 		require.NoError(t, err)
 		require.NoError(t, os.Remove("night/suite.json"))
+		upgradeSuite(t, "nightly.yaml") // a suite resumes only with the same test cases
 
 		for out, args := range map[string][]string{
 			"merged": {"merge", "merged", "night"},
@@ -490,4 +494,25 @@ func providePrograms(t *testing.T, path string) {
 	for _, m := range regexp.MustCompile(`\bprogram: ([^\s,}]+)`).FindAllSubmatch(storedBytes(t, path), -1) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, string(m[1])), nil, 0o755))
 	}
+}
+
+// upgradeSuite applies the changelog's upgrade step, with which the entries of a stored suite keep their test cases.
+func upgradeSuite(t *testing.T, path string) {
+	var suite map[string]any
+	_, err := yamlfile.Load(path, &suite)
+	require.NoError(t, err)
+	if suite["defaults"] != nil {
+		return
+	}
+	for _, run := range suite["runs"].([]any) {
+		entry := run.(map[string]any)
+		for field, former := range map[string]string{"workload": "register", "nemesis": "mix"} {
+			if entry[field] == nil {
+				entry[field] = former
+			}
+		}
+	}
+	text, err := json.Marshal(suite) // JSON is YAML
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, text, 0o644))
 }

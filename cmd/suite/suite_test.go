@@ -168,7 +168,7 @@ func TestParseRefuses(t *testing.T) {
 		"runs:\n  - expect: fail":   `s.yaml:2:13: an expectation must be valid, invalid, invalid:CHECKER, finds:SIGNATURE or lacks:SIGNATURE, got "fail"`,
 		"runs:\n  - flags:\n      bugg: stale-read":      `s.yaml:3:13: there is no flag "bugg"`,
 		"flags:\n  bugg: stale-read\nruns:\n  - seed: 1": `s.yaml:2:9: there is no flag "bugg"`,
-		"runs:\n  - seed: 1\n  - target: [raft, mysql]":  `raft/auto/register/mix seed 1 is there twice`,
+		"runs:\n  - seed: 1\n  - target: [raft, mysql]":  `raft/auto/(default)/(default) seed 1 is there twice`,
 		"runs:\n  - seed: 1\n    target: [raft, mysql]":  `mysql/auto/(default)/(default) seed 1: unknown target "mysql"`,
 		"runs:\n  - seed: 1\n    flags: {seed: 2}":       "seed is not allowed among the flags of a suite",
 		"runs:\n  - seed: 1\n    seed: 2":                "s.yaml: [3:5]",

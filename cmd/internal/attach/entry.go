@@ -116,9 +116,9 @@ func (o *options) checkFaults(s *spec.Spec) error {
 
 	streams, _ := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest) // Plan reports the error
 	names := faultNames(s.Nemesis)
-	isDefault := len(streams) > 0 && !s.Given["nemesis"]
+	lacksFaults := s.Profile == spec.ProfileFailover && s.Nemesis == "none" // as [options.Implied] has left it
 	isGroup := slices.Contains(names, "mix") || slices.Contains(names, "deep")
-	if isDefault || isGroup || slices.ContainsFunc(streams, func(l fault.Stream) bool { return l.Direct != nil }) {
+	if lacksFaults || isGroup || slices.ContainsFunc(streams, func(l fault.Stream) bool { return l.Direct != nil }) {
 		return fmt.Errorf("--nemesis: a running cluster gets only the faults that you name; choose from %s, or name "+
 			"failover, which applies the file's kill, pause and partition to the leader",
 			strings.Join(append(s.Parts.Nemeses.Names(), external), ", "))
