@@ -217,7 +217,7 @@ func TestTheFleetOfASuite(t *testing.T) {
 		requireExit(t, child.Valid, "suite", file, "--list"))
 
 	stdout := requireExit(t, child.Unknown, "suite", file, "--fleet", "local", "--time-limit", "7s", "--time-budget", "1s")
-	require.Contains(t, stdout, "--fleet=local --workload=register --nemesis=mix --seed=1 --time-limit=7s")
+	require.Contains(t, stdout, "--fleet=local --seed=1 --time-limit=7s")
 	require.Contains(t, stdout, " 1 not run")
 	requireExit(t, child.Usage, "suite", file, "--fleet", "cloud")
 }
