@@ -33,10 +33,10 @@ func TestUsage(t *testing.T) {
 		t.Skip("there is no /proc")
 	}
 	u := newUsage(nil)
-	_, before, ok := processTicks(os.Getpid())
+	before, ok := readProcess(os.Getpid())
 	require.True(t, ok)
-	for now := before; now < before+10; { // a tenth of a second of work
-		_, now, ok = processTicks(os.Getpid())
+	for now := before; now.ticks < before.ticks+10; { // a tenth of a second of work
+		now, ok = readProcess(os.Getpid())
 		require.True(t, ok)
 	}
 	u.sample()
@@ -48,10 +48,11 @@ func TestUsage(t *testing.T) {
 	require.NoError(t, worker.Start())
 	defer func() { _ = worker.Wait() }()
 	defer func() { require.NoError(t, worker.Process.Kill()) }()
-	require.Eventually(t, func() bool { return u.ticksOfRun()[worker.Process.Pid] > 0 }, 10*time.Second, 10*time.Millisecond)
-	require.NotContains(t, u.ticksOfRun(), os.Getppid())
+	own := func() map[int]descendant { return readProcesses().descendants([]int{os.Getpid()}) }
+	require.Eventually(t, func() bool { return own()[worker.Process.Pid].ticks > 0 }, 10*time.Second, 10*time.Millisecond)
+	require.NotContains(t, own(), os.Getppid())
 	require.InDelta(t, 1, m.Idle+m.Ours+m.Others, 0.01)
-	_, _, ok = processTicks(-1)
+	_, ok = readProcess(-1)
 	require.False(t, ok)
 }
 
@@ -61,4 +62,24 @@ func TestUsageUnavailable(t *testing.T) {
 	var m history.Machine
 	u.setShares(&m)
 	require.Zero(t, m)
+}
+
+func TestTicksOfRun(t *testing.T) {
+	const controller = 10
+	table := processTable{
+		1: {"init", 0, 1000}, 2: {"dockerd", 1, 1}, 3: {"stranger", 1, 1000},
+		4: {"shim", 1, 2}, 5: {"sunder", 4, 4}, 6: {"etcd", 5, 8},
+		controller: {"sunder", 1, 32}, 11: {"etcd", controller, 64}, 12: {"etcd", controller, 128},
+	}
+	for name, c := range map[string]struct {
+		nodes, otherNodes []int
+		runs              int
+		want              uint64
+	}{
+		"processes":      {[]int{11, 12, 0}, nil, 1, 32 + 64 + 128},
+		"a container":    {[]int{6}, nil, 1, 1 + 2 + 4 + 8 + 32 + 64 + 128},
+		"parallel tests": {[]int{11}, []int{12}, 2, 16 + 64},
+	} {
+		require.Equal(t, c.want, table.ticksOfRun(nil, controller, c.nodes, c.otherNodes, c.runs), name)
+	}
 }
