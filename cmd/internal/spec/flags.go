@@ -19,7 +19,7 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.StringVar(&s.Target, "target", "raft", "system under test: "+targets+
 		", a YAML file, or example:patroni; etcd@v3.5.35 picks a version, and etcd@v3.5.35,v3.6.16 mixes two")
 	flags.StringVar(&s.Fleet, "fleet", FleetAuto,
-		"where nodes run: "+fleets+"; auto picks the lightest that works")
+		"where nodes run: "+fleets+"; auto picks the most capable that needs no privilege")
 	flags.StringVar(&s.Workload, "workload", "register",
 		"what clients do: "+workloads+"; join several with commas")
 	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+

@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-// FleetAuto selects the lightest fleet that supports the test.
+// FleetAuto selects the most capable fleet that supports the test and needs no further privilege.
 const FleetAuto = "auto"
 
 // Placement says where a test can run. Whether the fleets work on this machine has not been checked.
@@ -24,7 +24,7 @@ type Placement struct {
 	Config provider.Config
 }
 
-// ByWeight returns the names of the fleets that a run may choose by itself, the lightest first.
+// ByWeight returns the names of the fleets that a run may choose by itself, the preferred one first.
 func ByWeight(fleets map[string]provider.Entry) []string {
 	names := slices.SortedFunc(maps.Keys(fleets), func(a, b string) int {
 		return cmp.Or(cmp.Compare(fleets[a].Weight, fleets[b].Weight), strings.Compare(a, b))
@@ -83,7 +83,7 @@ func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error)
 	return p, nil
 }
 
-// capableFleets returns the named fleet, or all that meet the demands, the lightest first. If options of some fleets
+// capableFleets returns the named fleet, or all that meet the demands, in order. If options of some fleets
 // were given, only those fleets are considered.
 func (s *Spec) capableFleets(target Target, demands []harness.Demand) (fit []string, why string, err error) {
 	if s.Fleet != FleetAuto {
@@ -116,15 +116,9 @@ func (s *Spec) capableFleets(target Target, demands []harness.Demand) (fit []str
 	case len(fit) == 0:
 		return nil, "", fmt.Errorf("%w%s", err, s.Parts.suggestFleets(target, demands))
 	case err != nil:
-		why = cmp.Or(why, err.Error()+"; this is the lightest fleet that fits")
+		why = cmp.Or(why, err.Error()+"; this is the first fleet that fits")
 	}
-	taps := slices.IndexFunc(fit, func(name string) bool {
-		return slices.Contains(s.Parts.Fleets[name].Can, capability.LinkTap)
-	})
-	if taps > 0 && slices.Contains(target.Can(), capability.RaftMessages) {
-		fit, why = slices.Concat(fit[taps:taps+1], fit[:taps], fit[taps+1:]), "it can read the target's Raft messages"
-	}
-	return fit, cmp.Or(why, "the lightest fleet that supports this test"), nil
+	return fit, cmp.Or(why, "the most capable fleet that needs no further privilege"), nil
 }
 
 // suggestFleets names the fleets that meet the demands, as the end of an error.

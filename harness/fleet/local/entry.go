@@ -18,7 +18,7 @@ func Entry() provider.Entry {
 	return provider.Entry{
 		About:  "child processes on the loopback interface, with a TCP proxy on each link",
 		Can:    Can(),
-		Weight: 1,
+		Weight: 2,
 		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
 			flags.DurationVar(&o.latency, "latency", 0,

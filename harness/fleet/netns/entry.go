@@ -31,7 +31,7 @@ func Entry() provider.Entry {
 	return provider.Entry{
 		About:  "processes in network namespaces, with packet rules on each link; needs Linux, but no root or containers",
 		Can:    Can(),
-		Weight: 2,
+		Weight: 1,
 		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
 			flags.Var(&o.programs, "program", programs.SuppliedUsage)

@@ -1,7 +1,7 @@
 // Package provider defines how the command line offers and opens a fleet. A Go test needs none of it, and passes a
 // [node.Fleet] directly.
 //
-// An [Entry] in the catalogue declares the fleet's capabilities and flags. The command line chooses the lightest fleet
+// An [Entry] in the catalogue declares the fleet's capabilities and flags. The command line chooses the first fleet
 // that has what a test needs, checks its [Options], and opens it with a [Config].
 //
 // # Optional interfaces

@@ -18,7 +18,8 @@ import (
 type Entry struct {
 	About string
 	Can   []capability.Name
-	// Weight orders fleets. If none is named, a run uses the lightest one that is available and has the capabilities.
+	// Weight orders fleets. If none is named, a run uses the first that is available and has the capabilities. Fleets
+	// that need no privilege come first, and among them the one with the most faults.
 	Weight int
 	// Explicit says that a run uses the fleet only if it is named, as one of the user's own machines.
 	Explicit bool
