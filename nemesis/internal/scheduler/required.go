@@ -10,10 +10,10 @@ import (
 	"github.com/sunder-dev/sunder/nemesis/internal/random"
 )
 
-// requiredFailovers are the scenarios that a run plays whatever its seed: those of [fault.View].Failovers, and then the
-// partition of a follower, which shows stale reads that no fault on the leader does. The replacement of a member may
-// come first. They interrupt an episode, but wait for the end of a scenario or of a forced snapshot unless time is
-// getting short.
+// requiredFailovers are the scenarios that a run plays whatever its seed: those of [fault.View].Failovers, a power
+// failure of all members, and then the partition of a follower, which shows stale reads that no fault on the leader
+// does. The replacement of a member may come first. They interrupt an episode, but wait for the end of a scenario or of
+// a forced snapshot unless time is getting short.
 type requiredFailovers struct {
 	planned bool
 	pending []requiredFailover // the next one first
@@ -24,7 +24,7 @@ type requiredFailovers struct {
 
 type requiredFailover struct {
 	action action
-	role   string // leader, follower or replaced
+	role   string // leader, follower, replaced or all
 	due    time.Duration
 }
 
@@ -36,7 +36,7 @@ const (
 )
 
 // plan chooses the order and the times, once.
-func (q *requiredFailovers) plan(r *rand.Rand, v fault.View, replaces bool) {
+func (q *requiredFailovers) plan(r *rand.Rand, v fault.View, replaces, losesPower bool) {
 	if q.planned {
 		return
 	}
@@ -49,6 +49,9 @@ func (q *requiredFailovers) plan(r *rand.Rand, v fault.View, replaces bool) {
 	actions := map[history.FailureKind]action{history.LeaderPartition: isolate, history.LeaderCrash: kill}
 	for _, kind := range random.Shuffled(r, v.Failovers) {
 		q.pending = append(q.pending, requiredFailover{actions[kind], leader, time.Duration(r.Int64N(int64(latest)))})
+	}
+	if losesPower {
+		q.pending = append(q.pending, requiredFailover{powerOff, all, latest / 2})
 	}
 	if slices.Contains(v.Failovers, history.LeaderPartition) {
 		q.pending = append(q.pending, requiredFailover{isolate, follower, latest})
@@ -81,6 +84,8 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 	case replaced:
 		q.settled = true // it fails only if another is unfinished or the removal has no effect, which no retry cures
 		return replacement
+	case all:
+		return q.powerFailure
 	}
 	return func(r *rand.Rand) []step {
 		steps := []step{
@@ -97,6 +102,15 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 // replacement replaces a follower, because the leader may be the only voter. The others commit a write without it.
 func replacement(*rand.Rand) []step {
 	return []step{assignOne(replaced, leader), begin(replace, replaced), awaitEffect, awaitWrite}
+}
+
+// powerFailure cuts the power of all members just after a write. Only then is no member left that could supply what the
+// others have acknowledged without a sync.
+func (q *requiredFailovers) powerFailure(*rand.Rand) []step {
+	return []step{
+		rush(leader), awaitWrite, begin(powerOff, all), awaitEffect, q.settle, heal(powerOff, all), awaitUp(all),
+		awaitService,
+	}
 }
 
 // settle abandons the attempt if its fault had no effect.

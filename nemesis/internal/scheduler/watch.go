@@ -50,7 +50,7 @@ func (w *watch) hasEpisodes() bool { return w.focus == defaultRun || w.focus == 
 
 func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
-	w.required.plan(r, v, w.mustReplace(v))
+	w.required.plan(r, v, w.mustReplace(v), !w.inSearch() && w.swarm.supports(v, "power"))
 	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
 		w.endPlay(v) // the next play heals its faults
 	}
