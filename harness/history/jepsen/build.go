@@ -32,7 +32,6 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", where(culprit), err)
 	}
-	asRecorded := slices.Clone(ops)
 	complete(ops)
 	transactions, aggregates := has(ops, transaction), has(ops, add) || has(ops, broadcast) || has(ops, transfer)
 	keyed := !transactions && independent(ops)
@@ -50,10 +49,8 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 	if aggregates && readsNumber(ops, keyed) {
 		empty = []byte("0") // a counter that does not exist
 	}
-	nilIsValue := deletes(asRecorded, keyed)
 	names := named.names()
 	var last time.Duration
-	unknown := 0 // reads of nil
 	for i := range ops {
 		o := &ops[i]
 		if !sorted {
@@ -97,9 +94,6 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 			}
 		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && aggregates:
 			e.Value = empty
-		case o.kind == history.OK && o.f == "read" && isNil(e.Value) && !nilIsValue:
-			e.Kind, e.Value, e.Err = history.Fail, nil, "the value read is unknown"
-			unknown++
 		case o.kind == history.Invoke && o.f == "read" && aggregates && isBank(e.Value): // from an exported run
 		case o.kind == history.Fail || o.kind == history.Info || o.kind == history.Invoke && o.f == "read":
 			e.Value = nil
@@ -114,12 +108,6 @@ func build(ops []operation, named processes, others otherFields, name string) (*
 	others.remark(h)
 	if !keyed && !transactions && !aggregates && !hasKeys(ops) && pairs(ops) {
 		h.Remark("all values are pairs, but were read as values of one key, because reads are not invoked with [key nil]")
-	}
-	switch {
-	case unknown == 1:
-		h.Remark("a read of nil was ignored, as in Knossos's register")
-	case unknown > 1:
-		h.Remark(fmt.Sprintf("%d reads of nil were ignored, as in Knossos's register", unknown))
 	}
 	return h, nil
 }
@@ -154,34 +142,6 @@ func unspecified(value []byte) bool {
 // has reports whether some operation has the function f.
 func has(ops []operation, f string) bool {
 	return slices.ContainsFunc(ops, func(o operation) bool { return o.f == f })
-}
-
-// deletes reports whether a history has deletes. [WriteEDN] records them as writes of nil, and a compare-and-set may
-// store nil too. A client that records a write's value only in the invocation, or only in the completion, does not
-// write nil.
-func deletes(ops []operation, keyed bool) bool {
-	writes := func(kind history.Kind, ofNil bool) bool {
-		return slices.ContainsFunc(ops, func(o operation) bool {
-			valueIsNil := isNil(o.value) || keyed && unspecified(o.value)
-			return o.f == "write" && o.kind == kind && valueIsNil == ofNil
-		})
-	}
-	writesNil := writes(history.Invoke, true) && (writes(history.OK, true) || writes(history.Invoke, false))
-	swapsNil := slices.ContainsFunc(ops, func(o operation) bool { return swapsForNil(o, keyed) })
-	return has(ops, "delete") || writesNil || swapsNil
-}
-
-// swapsForNil reports whether an operation is a compare-and-set that replaces a value with nil.
-func swapsForNil(o operation, keyed bool) bool {
-	value := o.value
-	if keyed {
-		_, value, _ = history.Pair(value)
-	}
-	old, next, ok := history.Pair(value)
-	if three := triple(&o); three != nil {
-		old, next, ok = three[1], three[2], true
-	}
-	return o.f == "cas" && ok && !isNil(old) && isNil(next)
 }
 
 // isBank reports whether a value is a [history.Bank].
