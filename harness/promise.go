@@ -49,7 +49,14 @@ func (t *Test) promiseFor(w workload.Workload) string {
 // fittedWorkloads returns the test's workloads in the form that suits the target's capabilities.
 func (t *Test) fittedWorkloads() []workload.Named {
 	all := slices.Clone(t.AllWorkloads())
+	firstRangeTaken := false
 	for i, named := range all {
+		if w, ok := named.Workload.(interface{ UseSecondRange() }); ok { // append and wr number their keys alike
+			if firstRangeTaken {
+				w.UseSecondRange()
+			}
+			firstRangeTaken = true
+		}
 		if w, ok := named.Workload.(workload.TargetFitter); ok {
 			all[i].Workload = w.ForTarget(t.Target.Can())
 		}

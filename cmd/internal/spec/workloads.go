@@ -42,7 +42,6 @@ const rolesPatience = "1m0s"
 
 // workloads creates the chosen workloads, and checks that the target supports them.
 func (s *Spec) workloads(target Target) (chosen []workload.Named, err error) {
-	firstRangeTaken := false
 	for name := range strings.SplitSeq(s.Workload, ",") {
 		w, err := s.workload(name)
 		if err != nil {
@@ -53,12 +52,6 @@ func (s *Spec) workloads(target Target) (chosen []workload.Named, err error) {
 		}
 		if h, ok := w.(workload.Hosted); ok {
 			h.Host(s.hosted(target))
-		}
-		if t, ok := w.(interface{ UseSecondRange() }); ok {
-			if firstRangeTaken {
-				t.UseSecondRange()
-			}
-			firstRangeTaken = true
 		}
 		chosen = append(chosen, workload.Named{Name: name, Workload: w})
 	}
