@@ -4,8 +4,8 @@
 // whether a server syncs its data. The package is not meant for users.
 //
 // A sync is not passed on to the machine's real disk, because only simulated power failures matter here. Changes of
-// directories are undone only on request; see [Disk.KeepNames]. FUSE does not receive sync(2) or syncfs(2), so they
-// make nothing durable.
+// directories are undone only on request; see [Disk.KeepNames]. For sync(2) and syncfs(2), see
+// [Disk.ServeSyncs].
 package disk
 
 import (
@@ -25,6 +25,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
+	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -38,6 +39,9 @@ type Disk struct {
 	reserved reservations
 	names    atomic.Pointer[names] // nil if names are never lost
 	onSync   atomic.Pointer[func(began, ended time.Time)]
+	// syncCalls delivers the calls of sync and syncfs, which syncServer answers. It is nil without [Disk.ServeSyncs].
+	syncCalls  *os.File
+	syncServer sync.WaitGroup
 
 	mu    sync.Mutex
 	files map[identity]*file
@@ -94,7 +98,9 @@ func Try() error {
 	}
 	d, err := Mount(dir)
 	if err == nil {
-		err = d.Close()
+		thread := process.NewThread()
+		defer thread.Close()
+		err = errors.Join(thread.Do(d.ServeSyncs), d.Close())
 	}
 	return errors.Join(err, os.Remove(dir))
 }
@@ -212,6 +218,8 @@ func (d *Disk) busiest(n int) []identity {
 // Close unmounts the disk, and leaves its files in the directory. No process may have files open.
 func (d *Disk) Close() error {
 	d.pace.set(0)
+	_ = d.syncCalls.Close() // it may be nil
+	d.syncServer.Wait()
 	err := unix.Unmount(d.dir, unix.MNT_DETACH)
 	if err == nil {
 		d.server.Wait()

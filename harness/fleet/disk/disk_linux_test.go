@@ -23,6 +23,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fleet/disk"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
+	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -476,6 +477,24 @@ func BenchmarkSyncedWrites(b *testing.B) {
 				require.NoError(b, err)
 				require.NoError(b, f.Sync())
 			}
+		})
+	}
+}
+
+func TestSyncAndSyncfs(t *testing.T) {
+	for command, want := range map[string]string{"true": "", "sync": "new\n", "sync -f .": "new\n"} {
+		t.Run(command, func(t *testing.T) {
+			d, dir := mount(t)
+			thread := process.NewThread()
+			defer thread.Close()
+			require.NoError(t, thread.Do(d.ServeSyncs))
+
+			server := exec.Command("sh", "-c", `cd "$0" && echo new >log && `+command, dir)
+			require.NoError(t, thread.Start(server))
+			require.NoError(t, server.Wait())
+			_, err := d.LoseUnsynced(nil)
+			require.NoError(t, err)
+			require.Equal(t, want, read(t, dir, "log"))
 		})
 	}
 }

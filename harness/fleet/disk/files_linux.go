@@ -299,13 +299,18 @@ func (h *handle) fsync(ctx context.Context) syscall.Errno {
 		delete(h.writers, caller.Pid)
 		return 0
 	}
-	if len(h.unsynced.changes) == 0 {
+	return h.sync()
+}
+
+// sync makes the file's changes durable, or returns the injected error. The caller holds the file's lock.
+func (f *file) sync() syscall.Errno {
+	if len(f.unsynced.changes) == 0 {
 		return 0 // there is nothing that could fail
 	}
-	if errno := h.syncFails(); errno != 0 {
+	if errno := f.syncFails(); errno != 0 {
 		return errno
 	}
-	h.unsynced.sync()
+	f.unsynced.sync()
 	return 0
 }
 

@@ -14,6 +14,7 @@ import (
 // faultyDisk is a disk.Disk, which exists only on Linux.
 type faultyDisk interface {
 	OnSync(func(began, ended time.Time))
+	ServeSyncs() error
 	KeepNames(from time.Time) error
 	LoseUnsynced(torn *rand.Rand) (node.DiskLoss, error)
 	LoseNames() (int, error)
@@ -34,7 +35,7 @@ func (n *Node) openDisk() error {
 	n.disk = d
 	d.OnSync(n.hooks.Synced)
 	n.unstarted.Store(true)
-	return n.keepNames()
+	return errors.Join(n.thread.Do(d.ServeSyncs), n.keepNames())
 }
 
 // settled is a grace period after a node's first start on a new or wiped disk, during which its directory changes are
