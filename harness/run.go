@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/panics"
 	"github.com/sunder-dev/sunder/harness/internal/streams"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // ErrNotBegun says that a run did not start, and recorded nothing.
@@ -164,28 +165,38 @@ func (r *runner) prepare() (err error) {
 	return err
 }
 
-// rootCause returns a crash or the loss of the fleet instead of the cancellation that it caused, which would pass for
-// an interrupt.
+// rootCause returns a crash, the loss of the fleet or a mistake in the input instead of the cancellation that it
+// caused, which would pass for an interrupt.
 func (r *runner) rootCause(ctx context.Context, err error) error {
 	if crash := r.guard.Err(); crash != nil && !errors.Is(err, crash) {
 		return crash
 	}
-	if errors.Is(context.Cause(ctx), errFleetLost) {
-		return context.Cause(ctx)
+	if cause := context.Cause(ctx); errors.Is(cause, errFleetLost) || errors.Is(cause, target.ErrRejected) {
+		return cause
 	}
 	return err
 }
 
 var errFleetLost = errors.New("the run has lost control of its nodes")
 
-// watchFleet aborts the run if a [node.Remote] fleet is lost before ctx ends.
+// watchFleet aborts the run if, before ctx ends, a [node.Remote] fleet is lost or the target finds a mistake in its
+// file.
 func (r *runner) watchFleet(ctx context.Context, abort context.CancelCauseFunc) {
+	var lost <-chan struct{}
 	if remote, ok := r.test.Fleet.(node.Remote); ok {
-		select {
-		case <-ctx.Done():
-		case <-remote.Lost():
-			abort(errors.Join(errFleetLost, r.inspect(ctx)))
-		}
+		lost = remote.Lost()
+	}
+	var mistakes <-chan error
+	if t, ok := r.test.Target.(interface{ Mistakes() <-chan error }); ok {
+		mistakes = t.Mistakes()
+	}
+
+	select {
+	case <-ctx.Done():
+	case <-lost:
+		abort(errors.Join(errFleetLost, r.inspect(ctx)))
+	case err := <-mistakes:
+		abort(err)
 	}
 }
 

@@ -18,8 +18,8 @@ type RejectionParser interface {
 	ParseRejection(line []byte) (reason string, ok bool)
 }
 
-// ErrRejected is wrapped by the error of a launch in which a server exited after such a line. That is a mistake in the
-// input, and not a failure of the harness.
+// ErrRejected is wrapped by the error of a launch in which a server exited after such a line, and by that of a
+// target file that cannot interpret an answer. That is a mistake in the input, and not a failure of the harness.
 var ErrRejected = errors.New("the server rejects your settings")
 
 // HazardReporter is a target that finds its dangerous settings itself, including defaults and combinations. For other

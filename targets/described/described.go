@@ -143,6 +143,7 @@ type Description struct {
 	claim, readyLog *regexp.Regexp
 	required        target.RaftProtocol // stands for the Raft library that go.mod names
 	checkout        *programs.Checkout  // the source from which the program of Build is made, once that is decided
+	mistakes        chan error          // see [Target.Mistakes]
 }
 
 // Status is an HTTP endpoint at which a member reports the leader in JSON. It needs "path", and "leader" or "role".

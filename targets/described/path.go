@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/theory/jsonpath"
 	"github.com/theory/jsonpath/spec"
+
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // errAbsent reports that a JSON path does not exist.
@@ -96,8 +99,8 @@ func byQuery(document any, path string) (any, error) {
 }
 
 // parseCondition parses a JSONPath filter expression about a response, such as "$.changed == 1". For a body that is not
-// JSON, $ is its text.
-func parseCondition(text string) (holds func(body []byte) bool, err error) {
+// JSON, $ is its text. holds returns a [mistake] if a bare field is no truth value. It is not safe for concurrent use.
+func parseCondition(text string) (holds func(body []byte) (bool, error), err error) {
 	filter := "$[?" + text + "]"
 	query, err := jsonpath.Parse(filter)
 	if err != nil {
@@ -107,42 +110,79 @@ func parseCondition(text string) (holds func(body []byte) bool, err error) {
 	if len(segments) != 1 || len(segments[0].Selectors()) != 1 {
 		return nil, fmt.Errorf("%q is not one expression", text)
 	}
-	testTruth(segments[0].Selectors()[0].(*spec.FilterSelector).LogicalOr)
-	return func(body []byte) bool {
+	var wrong error
+	testTruth(segments[0].Selectors()[0].(*spec.FilterSelector).LogicalOr, &wrong)
+	return func(body []byte) (bool, error) {
 		document, err := decodeJSON(body)
 		if err != nil {
 			document = string(bytes.TrimSpace(body))
 		}
-		return len(segments[0].Select([]any{document}, document)) > 0
+		wrong = nil
+		selected := segments[0].Select([]any{document}, document)
+		return len(selected) > 0, wrong
 	}, nil
 }
 
+// A mistake is an error in a target file that only an answer can show. It ends the run.
+type mistake struct{ error }
+
+// Is makes it a mistake in the input, and not a failure of the harness.
+func (mistake) Is(err error) bool { return err == target.ErrRejected }
+
 // testTruth makes each bare field a test of its value. In JSONPath, $.success holds even for false, because it exists.
-func testTruth(expression spec.LogicalOr) {
+// Evaluating the expression then sets wrong if such a field is no truth value.
+func testTruth(expression spec.LogicalOr, wrong *error) {
 	for _, terms := range expression {
 		for i, term := range terms {
 			switch term := term.(type) {
 			case *spec.ParenExpr:
-				testTruth(term.LogicalOr)
+				testTruth(term.LogicalOr, wrong)
 			case *spec.NotParenExpr:
-				testTruth(term.LogicalOr)
+				testTruth(term.LogicalOr, wrong)
 			case *spec.ExistExpr:
-				terms[i] = spec.Paren(truthOf(term.PathQuery))
+				terms[i] = truthOf(term.PathQuery, terms, wrong)
 			case *spec.NonExistExpr:
-				terms[i] = spec.NotParen(truthOf(term.PathQuery))
+				terms[i] = spec.NotParen(spec.And(truthOf(term.PathQuery, nil, wrong)))
 			}
 		}
 	}
 }
 
-// truthOf returns the test that a query selects something, and that a single field is not false. Values such as null
-// and 0 still count as present, because they can be the result of a success, and released files may rely on that.
-func truthOf(query *spec.PathQuery) spec.LogicalAnd {
-	test := spec.And(spec.Existence(query))
-	if field := query.Singular(); field != nil {
-		test = append(test, spec.Comparison(field, spec.NotEqualTo, spec.Literal(false)))
+// truthOf returns the test that a field is true. A query that ends in a wildcard, a slice or a filter tests only that
+// it selects something. So does a field that one of the terms beside it compares.
+func truthOf(query *spec.PathQuery, beside spec.LogicalAnd, wrong *error) spec.BasicExpr {
+	isField := true
+	for _, segment := range query.Segments() {
+		for _, selector := range segment.Selectors() {
+			_, isName := selector.(spec.Name)
+			_, isIndex := selector.(spec.Index)
+			isField = isName || isIndex
+			if filter, ok := selector.(*spec.FilterSelector); ok {
+				testTruth(filter.LogicalOr, wrong)
+			}
+		}
 	}
-	return test
+	compares := func(term spec.BasicExpr) bool {
+		comparison, ok := term.(*spec.CompExpr)
+		return ok && query.Singular() != nil && strings.HasPrefix(comparison.String(), query.Singular().String()+" ")
+	}
+	if !isField || slices.ContainsFunc(beside, compares) {
+		return spec.Existence(query)
+	}
+
+	isTrue := func(args []spec.PathValue) spec.PathValue {
+		values := spec.NodesFrom(args[0])
+		for _, value := range values {
+			if _, ok := value.(bool); !ok {
+				text, _ := json.Marshal(value) // it was decoded from JSON
+				*wrong = mistake{fmt.Errorf("the target file tests %s as true or false, but the answer has %s there; "+
+					"compare the field with a value", query, shortened(text))}
+				return spec.Logical(false)
+			}
+		}
+		return spec.Logical(slices.Contains(values, any(true)))
+	}
+	return spec.Function(spec.Extension("is_true", spec.FuncLogical, nil, isTrue), query)
 }
 
 // scalar returns a decoded string or number as text, and null as nil. It reports false for other types.

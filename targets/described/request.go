@@ -46,7 +46,7 @@ type Request struct {
 	// `search($.error, "regexp")`. Each is a JSONPath filter expression in which "$" is the body, or its text if it is
 	// not JSON. The outcome then needs both the condition and one of its statuses, which default to those of OK.
 	// Outcomes with conditions are tried first, in the order Failed, Absent, Mismatch, OK. A bare field, such as
-	// `$.success`, holds unless it is missing or false.
+	// `$.success`, holds if it is true, and not if it is false or missing. Any other value ends the run.
 	OKIf       string `yaml:"ok_if"`
 	AbsentIf   string `yaml:"absent_if"`
 	MismatchIf string `yaml:"mismatch_if"`
@@ -101,7 +101,16 @@ func (d *Description) classify(r *Request, data any, code int, body []byte) (out
 			if err != nil {
 				return "", fmt.Errorf("%s_if: %w", rule.outcome, err)
 			}
-			if !holds(body) {
+			held, err := holds(body)
+			if err != nil {
+				err = fmt.Errorf("%s_if of %s %s: %w", rule.outcome, r.Method, r.Path, err)
+				select {
+				case d.mistakes <- err:
+				default: // the first one ends the run
+				}
+				return "", err
+			}
+			if !held {
 				continue
 			}
 		}
@@ -122,7 +131,7 @@ func responseError(code int, body []byte) error {
 }
 
 // condition fills in and parses a condition.
-func (d *Description) condition(text string, data any) (holds func(body []byte) bool, err error) {
+func (d *Description) condition(text string, data any) (holds func(body []byte) (bool, error), err error) {
 	if text, err = d.fill(text, data); err != nil {
 		return nil, err
 	}

@@ -105,23 +105,29 @@ func TestOutcomesByBody(t *testing.T) {
 }
 
 func TestABareFieldIsATestOfItsValue(t *testing.T) {
-	for body, want := range map[string]bool{
-		`{"a": true}`: true, `{"a": "not leader"}`: true, `{"a": 7}`: true, `{"a": {}}`: true, `{"a": []}`: true,
-		`{"a": null}`: true, `{"a": 0}`: true, `{"a": ""}`: true,
-		`{"a": false}`: false, `{}`: false, `no JSON`: false,
-	} {
-		for condition, negates := range map[string]bool{
-			`$.a`: false, `$["a"]`: false, `$.b || ($.a && !$.c)`: false, `!$.a`: true, `!($.b || $.a)`: true,
-		} {
-			holds, err := parseCondition(condition)
-			require.NoError(t, err)
-			require.Equal(t, want != negates, holds([]byte(body)), "%s in %s", condition, body)
-		}
+	conditions := map[string]bool{
+		`$.a`: false, `$["a"]`: false, `$..a`: false, `$[?$.a]`: false, `$.b || ($.a && !$.c)`: false,
+		`!$.a`: true, `!($.b || $.a)`: true,
 	}
-	for _, condition := range []string{`$.a == false`, `count($.a) == 1`, `$[?@ == false]`} {
+	for condition, negates := range conditions {
 		holds, err := parseCondition(condition)
 		require.NoError(t, err)
-		require.True(t, holds([]byte(`{"a": false}`)), condition)
+		for body, want := range map[string]bool{`{"a": true}`: true, `{"a": false}`: false, `{}`: false, `no JSON`: false} {
+			held, err := holds([]byte(body))
+			require.NoError(t, err)
+			require.Equal(t, want != negates, held, "%s in %s", condition, body)
+		}
+		for _, value := range []string{`"not leader"`, `7`, `{}`, `[]`, `null`, `0`, `""`} {
+			_, err := holds([]byte(`{"a": ` + value + `}`))
+			require.ErrorIs(t, err, target.ErrRejected, "%s with %s", condition, value)
+		}
+	}
+	for _, condition := range []string{`$.a == 0`, `count($.a) == 1`, `$[?@ == 0]`, `$.*`, `$.a && $.a != ""`} {
+		holds, err := parseCondition(condition)
+		require.NoError(t, err)
+		held, err := holds([]byte(`{"a": 0}`))
+		require.NoError(t, err, condition)
+		require.True(t, held, condition)
 	}
 }
 

@@ -94,6 +94,7 @@ func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 		return nil, err
 	}
 	d.implyClaim()
+	d.mistakes = make(chan error, 1)
 	t := &Target{description: d, flags: flags, ports: d.Ports}
 	t.shards.MaxIdleConnsPerHost, t.shards.DisableCompression = math.MaxInt, true
 	if err := t.addRoles(b); err != nil {
@@ -298,3 +299,6 @@ func (t *Target) claimIn(line []byte) (term uint64, ok bool) {
 	}
 	return term, true
 }
+
+// Mistakes delivers the first mistake in the file that an answer shows. The harness then ends the run.
+func (t *Target) Mistakes() <-chan error { return t.description.mistakes }
