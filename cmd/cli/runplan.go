@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -68,11 +67,6 @@ func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
 func warnOfSettings(out console.Printer, p *spec.Plan) {
 	for _, h := range p.Test.About.Hazards {
 		out.Item("Warning: ", h.String()+".")
-	}
-	if p.Randomized["nodes"] != "" && slices.ContainsFunc(p.Test.About.Settings, func(s history.Setting) bool {
-		return s.Source == history.FromFile
-	}) {
-		out.Item("Note: ", "the number of nodes is random. Give --nodes to match your cluster.")
 	}
 	if w, ok := p.Test.Target.(target.Warner); ok {
 		for _, warning := range w.Warnings() {

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -224,4 +225,10 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Header.Set(tokenHeader, cmp.Or(other, t.access.Secret))
 	}
 	return t.Transport.RoundTrip(r)
+}
+
+// Defaults implements [target.DefaultsProvider]. The cluster has as many servers as the user's bootstrap_expect.
+func (t *Target) Defaults() target.Defaults {
+	nodes, _ := strconv.Atoi(t.given.Text("bootstrap_expect")) // 0 without the setting
+	return target.Defaults{Nodes: nodes}
 }

@@ -151,3 +151,11 @@ func (t *Target) securityFlags(dataDir string) (flags []string) {
 	}
 	return flags
 }
+
+// Defaults implements [target.DefaultsProvider]. The cluster has as many members as the user's initial-cluster names.
+func (t *Target) Defaults() target.Defaults {
+	if t.config == nil {
+		return target.Defaults{}
+	}
+	return target.Defaults{Nodes: t.config.members()}
+}

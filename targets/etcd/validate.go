@@ -45,6 +45,16 @@ func (c *config) known(flag string) (text string, ok bool) {
 	return s.Text, s.Unknown == "" && (given || !c.incomplete)
 }
 
+// members counts the names in initial-cluster. It returns 0 if they are unknown.
+func (c *config) members() int {
+	text, certain := c.known("initial-cluster")
+	members, err := types.NewURLsMap(text)
+	if err != nil || !certain {
+		return 0
+	}
+	return len(members)
+}
+
 func (c *config) checkTimeouts() error {
 	const longest = 50_000
 	number := func(flag string, preset uint64) uint64 {

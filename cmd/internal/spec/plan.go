@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -85,6 +86,10 @@ func (s *Spec) Plan() (_ *Plan, err error) {
 		}
 	}
 	fallbacks := s.fallbacks(system)
+	if p, ok := system.Target.(target.DefaultsProvider); ok && !s.givenNodes && p.Defaults().Nodes > 0 {
+		fallbacks["nodes"] = strconv.Itoa(p.Defaults().Nodes) // only the target has read the user's configuration
+		delete(randomized, "nodes")
+	}
 	if err := s.apply(fallbacks); err != nil {
 		return nil, err
 	}
@@ -120,6 +125,7 @@ func (s *Spec) chooseSettings(system Target) (randomized Settings, err error) {
 	if err := s.apply(implied); err != nil {
 		return nil, err
 	}
+	s.givenNodes = s.Given["nodes"]
 
 	if randomized, err = s.randomize(system); err != nil {
 		return nil, err

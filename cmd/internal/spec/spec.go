@@ -4,7 +4,7 @@
 // these that has it:
 //
 //  1. the user's flags;
-//  2. what those imply, such as the number of nodes in a fleet's file;
+//  2. what those imply, such as the number of nodes in a fleet's file or a server's configuration;
 //  3. the profile, which may randomize it;
 //  4. a fallback for a target that is slow or lacks an operation (it also replaces too short a randomized timeout);
 //  5. the flag's default.
@@ -74,6 +74,8 @@ type Spec struct {
 	auth bool
 	// randomSpeed says that the profile chose Speed, so a fleet that cannot provide it may run the test at real speed.
 	randomSpeed bool
+	// givenNodes says that the user's flags state or imply Nodes.
+	givenNodes bool
 	// randomTimeout says that the profile chose OpTimeout.
 	randomTimeout bool
 	// randomLimits says that the profile chose the target's option limits.
