@@ -57,7 +57,7 @@ func (r *runner) phases(ctx context.Context) (err error) {
 	}
 
 	r.finalReads(ctx, served)
-	err = r.examine(ctx, served)
+	err = r.examine(ctx, served, cpuWait)
 	return r.conclude(ctx, err)
 }
 
@@ -89,7 +89,9 @@ func (r *runner) launch(ctx context.Context, endLoad func()) error {
 	err := r.cluster.Launch(launching, r.output)
 	if err == nil {
 		r.startPolls()
-		err = r.cluster.Serving(launching)
+		if err = r.cluster.Serving(launching); err != nil && ctx.Err() == nil {
+			err = neverServed{err}
+		}
 	}
 	if err == nil {
 		return r.describeLaunched(ctx)
@@ -99,6 +101,14 @@ func (r *runner) launch(ctx context.Context, endLoad func()) error {
 	}
 	return errors.Join(err, r.inspect(ctx))
 }
+
+// neverServed is the error of a launch whose nodes started, but did not form a cluster.
+type neverServed struct{ error }
+
+func (e neverServed) Unwrap() error { return e.error }
+
+// NeverServed tells this error, which a bug of the target can cause, from those of the harness.
+func (neverServed) NeverServed() {}
 
 // startPolls begins to record the members' disks, statuses, states and waits for a CPU.
 func (r *runner) startPolls() {
@@ -251,8 +261,9 @@ func (r *runner) leaderServesAlone(ctx context.Context) bool {
 }
 
 // examine records what no client can see: the members' states, whether each can lead, their stacks, and their disks.
+// The final writes follow the last read, because they would hide a lost write.
 // Each step disturbs what the earlier ones look at, so the order matters.
-func (r *runner) examine(ctx context.Context, served bool) error {
+func (r *runner) examine(ctx context.Context, served bool, cpuWait func() *float64) error {
 	settle := minSettleTime
 	if served { // a member that forwards calls can serve long before it has caught up
 		settle = max(settle, r.status.patience())
@@ -262,6 +273,9 @@ func (r *runner) examine(ctx context.Context, served bool) error {
 
 	if served && !r.status.failedFast() && !r.status.stuck.Load() { // a new leader might cure it before the dump
 		observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience(), r.clients.FinalReadsAt)
+		if err := r.clients.FinalWrites(ctx, r.status.patience()); err != nil && ctx.Err() == nil {
+			r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Why: err.Error(), CPUWait: cpuWait()}))
+		}
 	}
 	if ctx.Err() == nil && !r.status.failedFast() {
 		r.observer.RecordHang(ctx, r.cluster, r.test.Dir)

@@ -110,6 +110,11 @@ func (w *bank) Final(calls int) (reads []workload.Call) {
 	return reads
 }
 
+// WriteAfter returns a transfer in the bank of a final read.
+func (*bank) WriteAfter(read workload.Call) workload.Call {
+	return workload.Call{F: transfer, Key: read.Key, Value: mustJSON(history.Transfer{From: 0, To: 1, Amount: 1})}
+}
+
 func (w *bank) read(key string) workload.Call {
 	terms := history.Bank{Accounts: bankAccounts, Balance: openingBalance, Overdraft: !w.has(capability.Bank)}
 	return workload.Call{F: read, Key: key, Value: mustJSON(terms), ReadOnly: true}

@@ -92,6 +92,11 @@ func (w *counter) Next(r *rand.Rand, t workload.Turn) workload.Call {
 // Final implements [workload.Finalizer].
 func (w *counter) Final(calls int) []workload.Call { return readsOf(w.finalKeys(calls)) }
 
+// WriteAfter returns an add to the counter of a final read.
+func (*counter) WriteAfter(read workload.Call) workload.Call {
+	return workload.Call{F: add, Key: read.Key, Value: number(1)}
+}
+
 func (w *counter) Invoke(ctx context.Context, c target.Client, call workload.Call) (answer workload.Answer, err error) {
 	store := w.storeOf(c)
 	if store == nil {

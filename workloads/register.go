@@ -335,6 +335,14 @@ func (w *register) SampleReads(calls int) []workload.Call {
 	))
 }
 
+// WriteAfter returns a write to the key of a final read.
+func (*register) WriteAfter(read workload.Call) workload.Call {
+	return workload.Call{F: write, Key: read.Key, Value: number(finalValue)}
+}
+
+// finalValue is the value of the final writes. No other call has it.
+const finalValue = 0
+
 func readsOf(keys []string) (reads []workload.Call) {
 	for _, key := range keys {
 		reads = append(reads, workload.Call{F: read, Key: key, ReadOnly: true})

@@ -134,6 +134,11 @@ func (w *sets) Final(calls int) (reads []workload.Call) {
 	return reads
 }
 
+// WriteAfter returns an add to the set of a final read.
+func (*sets) WriteAfter(read workload.Call) workload.Call {
+	return workload.Call{F: add, Key: read.Key, Value: number(finalValue)}
+}
+
 func (w *sets) Invoke(ctx context.Context, c target.Client, call workload.Call) (answer workload.Answer, err error) {
 	if client, ok := c.(SetClient); ok && w.native {
 		return callSet(ctx, client, call)

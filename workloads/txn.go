@@ -153,6 +153,16 @@ func (w *transactions) Final(calls int) (all []workload.Call) {
 	return all
 }
 
+// WriteAfter returns a transaction that writes to the keys of a final read.
+func (w *transactions) WriteAfter(read workload.Call) workload.Call {
+	var reads, writes []micro
+	_ = json.Unmarshal(read.Value, &reads) // Final has encoded them
+	for _, m := range reads {
+		writes = w.add(writes, micro{f: w.write(), key: m.key, value: number(finalValue)})
+	}
+	return callTxn(writes)
+}
+
 // attempts is the number of tries for a transaction that conflicts.
 const attempts = 4
 

@@ -170,6 +170,9 @@ func (c recovery) judgeRecovery(h *history.History, firsts []firstSuccess, loadE
 	}
 	recovering, _ := notes.Phase(history.PhaseRecover)
 	gaveUp := min(recovering.To, h.End())
+	if _, triedFinalCalls := notes.Phase(history.PhaseFinal); triedFinalCalls {
+		gaveUp = h.End()
+	}
 	for _, view := range h.ByWorkload() {
 		if why := stuckLock(view, view.Notes(), final, bound); why != "" {
 			return dead("%s", why)

@@ -22,7 +22,7 @@ func TestForeignHistoryRegressions(t *testing.T) {
 		code int
 		says []string
 	}{
-		"nil-read.edn":                {code: child.Valid, says: []string{"a read of nil was ignored, as in Knossos's register"}},
+		"nil-read.edn":                {code: child.Invalid},
 		"initial-zero.edn":            {code: child.Invalid, says: []string{"read -> 0", "No operation wrote 0: if it is the initial value, pass --initial 0."}},
 		"initial-zero.edn given 0":    {args: []string{"--initial", "0"}, code: child.Valid},
 		"initial-zero.edn given 0.0":  {args: []string{"--initial", "0.0"}, code: child.Valid},

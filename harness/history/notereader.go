@@ -133,7 +133,9 @@ func (r *noteReader) read(i int, rec *record) error {
 	case FFailpoints:
 		return once(&r.Failpoints, f, value)
 	case FRecovery:
-		if r.in() != PhaseRecover {
+		if r.in() == PhaseFinal && r.Recovery != nil && r.Recovery.Served {
+			r.Recovery = nil // a final write has failed, so the cluster had not recovered after all
+		} else if r.in() != PhaseRecover {
 			return fmt.Errorf("the recovery is recorded outside of phase %s", PhaseRecover)
 		}
 		return once(&r.Recovery, f, value, "served")

@@ -13,7 +13,7 @@ const (
 	FCapacity = "capacity" // Controller, at most once, early in the load: a [Capacity]
 	FMachine  = "machine"  // Controller, once, after the load: the [Machine]
 	FStall    = "stall"    // Controller, during the load: a [Stall] that has just ended
-	FRecovery = "recovery" // Controller, once, at the end of the phase "recover": a [Recovery]
+	FRecovery = "recovery" // Controller, as the phase "recover" ends, and if a final write fails: a [Recovery]
 	FLast     = "last"     // Controller, once for each workload, in the phase "final": the [Last]
 	FClaim    = "claim"    // Observer: a [Claim] of the event's node
 	FStatus   = "status"   // Observer: a [Status] of the event's node
@@ -89,6 +89,8 @@ type Test struct {
 	Failovers []PlannedFailover `json:"failovers,omitempty"`
 	// FollowerCut says that the nemesis also plans to cut off one follower while the others write.
 	FollowerCut bool `json:"follower_cut,omitempty"`
+	// OmittedWorkloads names the built-in workloads that the target supports, but that the run does not have.
+	OmittedWorkloads []string `json:"omitted_workloads,omitempty"`
 	// RuledOut lists the kinds of fault that the fleet could not provide. In Go, see [Notes.Omissions].
 	RuledOut []RuledOut `json:"ruled_out,omitempty"`
 	// FailFast says that the first finding ends the load.

@@ -147,10 +147,7 @@ func TestWriteEDN(t *testing.T) {
 `, b.String())
 	again, err := ReadEDN(&b, "x")
 	require.NoError(t, err)
-	want := eventsOf(h)[1:]
-	want[len(want)-1] = "2 fail read a  the value read is unknown" // Jepsen treats a nil read as unknown
-	require.Equal(t, want, eventsOf(again))
-	require.Equal(t, []string{"a read of nil was ignored, as in Knossos's register"}, again.Remarks())
+	require.Equal(t, eventsOf(h)[1:], eventsOf(again))
 
 	key := "b"
 	require.NoError(t, WriteEDN(&b, h, &key))

@@ -1,10 +1,10 @@
 // Package jepsen reads histories that Jepsen recorded, and writes sunder's histories for Jepsen's checkers, so that the
 // verdicts of sunder and Knossos can be compared. It is meant for users.
 //
-// Only the clients' operations are imported, with the meaning that Knossos gives them: an :ok read of nil says nothing
-// about the register unless the history has deletes, the value of a completion overrides that of its invocation, and
-// every process but :nemesis is a client. A compare-and-set may :fail for any reason, so it is not an observation
-// unless it has the field :found, which [WriteEDN] adds.
+// Only the clients' operations are imported. As in Knossos, the value of a completion overrides that of its invocation,
+// and every process but :nemesis is a client. Unlike there, an :ok read of nil says that the key is absent. A
+// compare-and-set may :fail for any reason, so it is not an observation unless it has the field :found, which
+// [WriteEDN] adds.
 package jepsen
 
 import (

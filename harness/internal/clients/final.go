@@ -1,7 +1,10 @@
 package clients
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -111,6 +114,61 @@ func (p *Pool) FinalReadsAt(member string) func(context.Context) error {
 			}
 		}
 		return nil
+	}
+}
+
+// A finalWriter is a workload that can change the keys of each of its final reads.
+type finalWriter interface {
+	workload.Finalizer
+	WriteAfter(read workload.Call) workload.Call
+}
+
+// FinalWrites writes to the keys in use, and to a sample of the retired ones, because a store may refuse only some
+// keys. It returns an error for the first write that no member answers within patience. Nothing reads these writes, so
+// the history does not have them.
+func (p *Pool) FinalWrites(ctx context.Context, patience time.Duration) error {
+	for _, g := range p.groups {
+		writer, ok := g.Workload.(finalWriter)
+		if !ok {
+			continue
+		}
+		reads := writer.Final
+		if s, ok := writer.(sampler); ok {
+			reads = s.SampleReads
+		}
+
+		w := newWorker(p, g, g.clients, 0)
+		defer w.disconnect()
+		for _, read := range reads(int(g.calls.Load())) {
+			write := writer.WriteAfter(read)
+			if err := w.insist(ctx, write, patience); err != nil {
+				return fmt.Errorf("no member accepted a final %s of %s in %v: %w",
+					write.F, cmp.Or(write.Key, string(write.Value)), patience, err)
+			}
+		}
+	}
+	return nil
+}
+
+// insist makes a call at one node after another until it is answered, without recording it.
+func (w *worker) insist(ctx context.Context, call workload.Call, patience time.Duration) error {
+	nodes, end := w.group.nodes, time.Now().Add(patience)
+	for tries := 1; ; tries++ {
+		calling, cancel := context.WithTimeout(ctx, max(w.pool.OpTimeout, patience/10)) // slowness is no refusal
+		err := w.connect(calling)
+		if err == nil {
+			_, err = w.group.Invoke(calling, w.client, call)
+		}
+		cancel()
+		if _, refused := errors.AsType[target.Refusal](err); err == nil || refused {
+			return nil
+		}
+
+		w.disconnect()
+		w.node = nodes[(slices.Index(nodes, w.node)+1)%len(nodes)]
+		if triedAll := tries%len(nodes) == 0; triedAll && (time.Now().After(end) || !wait.Sleep(ctx, finalRetry)) {
+			return err
+		}
 	}
 }
 

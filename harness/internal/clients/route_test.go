@@ -155,3 +155,29 @@ func TestTheMemberThatAcknowledgesWritesLeads(t *testing.T) {
 		}
 	})
 }
+
+func (*store) WriteAfter(read workload.Call) workload.Call {
+	return workload.Call{F: "write", Key: read.Key}
+}
+
+func TestFinalWrites(t *testing.T) {
+	for name, c := range map[string]struct {
+		answer func(member, key string) error
+		fails  string
+	}{
+		"only the owner serves": {answer: redirectUnless},
+		"a conflict":            {answer: func(string, string) error { return target.Refusal{Reason: history.Mismatch} }},
+		"a key stays read-only": {
+			answer: func(_, key string) error { return redirectUnless(key, "n3") }, fails: "final write of n2",
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			pool, _ := (&store{answer: c.answer}).pool(t)
+			if err := pool.FinalWrites(t.Context(), time.Second); c.fails == "" {
+				require.NoError(t, err, name)
+			} else {
+				require.ErrorContains(t, err, c.fails, name)
+			}
+		})
+	}
+}
