@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -42,7 +43,7 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		r.Findings = r.Violations(h)
 		r = Combine(Result{}, Violation{Result: r})
 	}
-	known := o.knownBugs(h)
+	known, excuses := o.knownBugs(h), excuse.For(h)
 	rest := *r.rest
 	var counted []Violation
 	var tolerated []Finding
@@ -52,6 +53,10 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 			f := &v.Findings[i]
 			known.identify(name, f)
 			counts = counts || !known.tolerates(f.Known)
+		}
+		if doubt := doubtAbout(v, excuses); counts && doubt != "" {
+			rest = Unknownf("%s, but %s", v.Why, doubt).Because(Undecided)
+			continue
 		}
 		if counts {
 			counted = append(counted, v)
@@ -81,6 +86,16 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		out.Partial = cmp.Or(rest.withReason().Reason, rest.Partial)
 	}
 	return out.withReason()
+}
+
+// doubtAbout says why sunder itself may have caused all findings of a violation, or returns "".
+func doubtAbout(v Violation, excuses *excuse.Ledger) (doubt string) {
+	for _, f := range v.Findings {
+		if doubt = excuses.CauseDuring(excuse.UnseenRemoval, f.At, f.At); doubt == "" {
+			break
+		}
+	}
+	return doubt
 }
 
 // checkSafely runs one checker, and turns a panic into Unknown.

@@ -57,15 +57,17 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		switch r := checkClaims(b, notes); {
 		case r.Verdict == checking.Unknown:
 			why = "the members' logs lack elections in the form of their Raft library"
-		case r.Verdict == checking.Valid || oneGroupStated:
+		case r.Verdict == checking.Valid:
 			return r
+		case oneGroupStated:
+			return unlessGroupsUnseen(b, notes, r, true)
 		}
 		groupOf := checkutil.RaftGroupOf(notes)
 		for _, node := range notes.Test.Nodes {
 			elsewhere := func(c history.Said[history.Claim]) bool { return groupOf(c.Node) != groupOf(node) }
 			group := history.Notes{Claims: slices.DeleteFunc(slices.Clone(notes.Claims), elsewhere)}
 			if r := checkClaims(b, &group); r.Verdict == checking.Invalid {
-				return r
+				return unlessGroupsUnseen(b, notes, r, notes.Test.MajorityServes || len(notes.Messages) > 0)
 			}
 		}
 	}
@@ -76,6 +78,43 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		return r
 	}
 	return checking.Uncheckedf("%s; describe the line of an election in the target file's field claim", why)
+}
+
+// unlessGroupsUnseen returns the violation r that the logs show, or Unknown if its leaders may lead different groups.
+// linked says that the file or the members' messages put them into one, and not only an inference from statuses.
+func unlessGroupsUnseen(b *budget.Budget, notes *history.Notes, r checking.Result, linked bool) checking.Result {
+	if linked && !mayStartLaterGroups(notes) {
+		return r
+	}
+	if stated := checkClaims(b, &history.Notes{Statuses: notes.Statuses}); stated.Verdict == checking.Invalid {
+		return stated
+	}
+	return checking.Unknownf("%s, but they may lead different Raft groups; if there is only one, describe the line of "+
+		"an election in the target file's field claim", r.Why).Because(checking.Undecided)
+}
+
+// mayStartLaterGroups reports whether a node has started two Raft groups without a recorded end of its process between.
+func mayStartLaterGroups(notes *history.Notes) bool {
+	last := map[string]time.Duration{}
+	for _, told := range notes.Told {
+		if told.What.What != history.ToldStarted {
+			continue
+		}
+		before, again := last[told.Node]
+		last[told.Node] = told.At
+		killed := func(f history.Fault) bool {
+			return slices.Contains(f.Took.Killed, told.Node) && f.Began <= told.At && before <= max(f.Began, f.InForce)
+		}
+		exited := func(e history.Said[history.Exit]) bool {
+			return e.Node == told.Node && before <= e.At && e.At <= told.At
+		}
+		ended := slices.ContainsFunc(notes.Faults, killed) ||
+			slices.ContainsFunc(slices.Concat(notes.Exits, notes.EarlyExits), exited)
+		if again && !ended {
+			return true
+		}
+	}
+	return false
 }
 
 // severalGroups reports whether some process has started a second Raft group.

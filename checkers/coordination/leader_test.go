@@ -156,10 +156,10 @@ func TestImpliedClaimsWithoutMessages(t *testing.T) {
 		"no evidence":    {want: "unchecked"},
 		"a majority":     {majority: true, want: "invalid"},
 		"exact statuses": {elections: []election{{both, n1, all}}, exact: true, want: "invalid"},
-		"one group":      {elections: []election{{n1, n1, all}}, want: "invalid"},
+		"one group":      {elections: []election{{n1, n1, all}}, want: "unknown"},
 		"two groups":     {elections: []election{{n1, n1, []string{"n2"}}, {n3, n3, []string{"n4"}}}, want: "unchecked"},
 		"in one of two groups": {
-			elections: []election{{n1, []string{"n1", "n4"}, nil}, {n1, n1, n3}}, want: "invalid",
+			elections: []election{{n1, []string{"n1", "n4"}, nil}, {n1, n1, n3}}, want: "unknown",
 		},
 		"a leader that was filled in": {elections: []election{{both, n1, all}}, want: "unchecked"},
 		"a candidacy without a line":  {elections: []election{{n1, both, all}}, want: "unchecked"},
@@ -185,10 +185,25 @@ func TestImpliedClaimsWithoutMessages(t *testing.T) {
 
 		r := checktest.Check(t, "leader", h)
 		require.Equal(t, c.want, r.Status(), name)
-		if r.Unchecked {
+		if c.want != "invalid" {
 			require.Contains(t, r.Why, "field claim", name)
 		} else {
 			require.EqualValues(t, 9, r.Findings[0].Term, name)
 		}
+	}
+}
+
+func TestAGroupThatStartsAfterAKill(t *testing.T) {
+	kill := history.Fault{Began: 10, InForce: 11, Healed: 20, Took: history.Impact{Killed: []string{"n1"}}}
+	for _, c := range []struct {
+		starts []time.Duration
+		want   bool
+	}{{[]time.Duration{1, 21}, false}, {[]time.Duration{1, 19, 25}, true}} {
+		notes := &history.Notes{Faults: []history.Fault{kill}}
+		for _, at := range c.starts {
+			notes.Told = append(notes.Told,
+				history.Said[history.Told]{At: at, Node: "n1", What: history.Told{What: history.ToldStarted}})
+		}
+		require.Equal(t, c.want, mayStartLaterGroups(notes), c.starts)
 	}
 }

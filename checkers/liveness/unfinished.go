@@ -63,7 +63,16 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 
 // mayAwaitSnapshot reports whether some work concerns a member for which a snapshot may have been in transit during an
 // interval. Logs do not say to whom a leader sends one, so any snapshot counts until this member has installed one.
+// A server that logs only the installation may be sending one at any time.
 func (j *stallJudge) mayAwaitSnapshot(u history.Unfinished, during interval) (inTransit bool) {
+	logs := func(step string) bool {
+		isStep := func(t history.Said[history.Told]) bool { return t.What.What == step }
+		return j.notes.Test != nil && slices.Contains(j.notes.Test.Tells, step) || slices.ContainsFunc(j.notes.Told, isStep)
+	}
+	if logs(history.ToldInstalledSnapshot) && !logs(history.ToldSendsSnapshot) {
+		return u.Node != ""
+	}
+
 	for _, t := range j.notes.Told {
 		switch {
 		case t.Node == u.Leader && t.What.What == history.ToldSendsSnapshot && t.At <= during.to:

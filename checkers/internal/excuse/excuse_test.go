@@ -313,6 +313,7 @@ func TestBoundaries(t *testing.T) {
 		may, _ := MayCompactItself(&history.Test{Target: "etcd", Options: map[string]string{"target-flag": flag}})
 		return may
 	}
+	trusted := func(l *Ledger) { l.notes.Faults[0].Evidence = []byte(`{"trusts_answer": true}`) }
 	cases := map[*Rule][]boundary{
 		Restart: {
 			begins(10*s, kill), ends(12*s, kill), onlyItsNode(kill), needs(kill, unplug), needs(kill, pause), needs(kill, idleKill),
@@ -423,7 +424,12 @@ func TestBoundaries(t *testing.T) {
 			decides(covers(DamagedData, "n1", 30*s, erase, succeeded(t, "read")), covers(DamagedData, "n1", 30*s, diskError, succeeded(t, "read"))),
 		},
 		LostSyncedData: {onlyItsNode(erase), needs(erase, diskError), needs(nothing, replace, erase)},
-		MixedVersion:   {onlyItsNode(version), needs(version, upgrade), ends(20*s, version, succeeded(t, "read"))},
+		UnseenRemoval: {
+			decides(covers(UnseenRemoval, "n2", 30*s, erase, replace, trusted), covers(UnseenRemoval, "n2", 30*s, erase, replace)),
+			decides(covers(UnseenRemoval, "n2", 11*s, erase, replace, trusted), covers(UnseenRemoval, "n2", 11*s-1, erase, replace, trusted)),
+			decides(covers(UnseenRemoval, "n1", 30*s, erase, replace, trusted), covers(UnseenRemoval, "n1", 30*s, erase, trusted)),
+		},
+		MixedVersion: {onlyItsNode(version), needs(version, upgrade), ends(20*s, version, succeeded(t, "read"))},
 		ExhaustedMachine: {
 			needs(nothing, fullDisk, exited(10*s, noSpace)), needs(exited(10*s, noSpace, "out of memory"), exited(10*s, noSpace), oneFull),
 			decides(covers(ExhaustedMachine, "n1", 21*s, fullDisk, succeeded(t, "read"), exited(21*s, noSpace)), covers(ExhaustedMachine, "n1", 21*s, fullDisk, exited(21*s, noSpace))),

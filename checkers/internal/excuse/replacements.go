@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -60,4 +61,24 @@ func (l *Ledger) Removed(w Window) (at time.Duration, ok bool) {
 func (l *Ledger) replaced(w Window) bool {
 	_, removed := l.Removed(w)
 	return removed
+}
+
+// unseenRemovals covers the run from each removal for which the answer to the request is the only evidence.
+func unseenRemovals(l *Ledger) (all []Window) {
+	for _, f := range l.notes.Faults {
+		var seen struct {
+			TrustsAnswer bool `json:"trusts_answer"`
+		}
+		if json.Unmarshal(f.Evidence, &seen) != nil || !seen.TrustsAnswer {
+			continue
+		}
+		for _, node := range f.Took.Erased {
+			if at, ok := l.Removed(Window{Node: node, From: f.Began, To: history.Never}); ok {
+				all = append(all, Window{AnyNode, at, history.Never, "sunder had erased the disk of " + prose.Quote(node) +
+					", whose removal was only acknowledged, so it may still have been a voter: repeat the run without " +
+					"replacements, as with --nemesis mix"})
+			}
+		}
+	}
+	return all
 }

@@ -345,6 +345,15 @@ var (
 		Period:   "the rest of the run",
 		Why:      "Raft does not tolerate that.",
 	})
+	UnseenRemoval = rule(Rule{
+		Name: "unseen-removal", Effect: Undecided, windows: unseenRemovals,
+		Checkers: []string{"all"},
+		Event:    "a member is replaced, and no log shows its removal, which was only acknowledged",
+		Anomaly:  "any violation",
+		Node:     "any",
+		Period:   "the rest of the run",
+		Why:      "If the removal was not committed, sunder has erased the disk of a voter.",
+	})
 	MixedVersion = rule(Rule{
 		Name: "mixed-version", Effect: Undecided, windows: mixedVersions,
 		Checkers: []string{"recovery"},

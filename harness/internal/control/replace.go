@@ -51,6 +51,9 @@ func (in *Injection) replace(ctx context.Context, name string, running bool) err
 	if c.reconfig.relays() && (err != nil || !c.reconfig.logsMembers()) {
 		in.OnlyAcknowledged()
 	}
+	if c.reconfig.relays() && !c.reconfig.logsMembers() {
+		in.Saw("trusts_answer", true)
+	}
 	if errors.Is(err, errRemovalUnseen) {
 		in.CameTo(err.Error())
 	}
