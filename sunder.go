@@ -77,7 +77,7 @@ func (r Runner) Run(ctx context.Context, t harness.Test) (Outcome, error) {
 	}
 
 	o, err := r.Judge(context.WithoutCancel(ctx), t.Dir, runErr)
-	return o, errors.Join(runErr, err)
+	return o, errors.Join(o.Trouble, err)
 }
 
 // prepare returns the test with its defaults. It also copies the options that decide a verdict into the test's
@@ -137,6 +137,10 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 		return o, err
 	}
 	o.Verdict = checking.Worst(o.Results)
+	if t, _ := h.Test(); t.Bug != "" && o.Verdict == checking.Invalid && onlyNeverServed(trouble) {
+		r.warn("the launch", trouble) // the planted bug can cause that, as with two leaders of the first term
+		trouble, o.Trouble = nil, nil
+	}
 
 	run := reports.Run{Dir: dir, History: h, Results: o.Results}
 	if trouble != nil && !errors.Is(trouble, context.Canceled) {
@@ -155,6 +159,19 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 		o.Report = file
 	}
 	return o, err
+}
+
+// onlyNeverServed reports whether a run's error says that the launched cluster never served, and nothing else.
+func onlyNeverServed(err error) bool {
+	switch err := err.(type) { //nolint:errorlint // errors.As would ignore the other errors of a join
+	case interface{ NeverServed() }:
+		return true
+	case interface{ Unwrap() []error }:
+		return len(err.Unwrap()) == 1 && onlyNeverServed(err.Unwrap()[0])
+	case interface{ Unwrap() error }:
+		return onlyNeverServed(err.Unwrap())
+	}
+	return false
 }
 
 // write completes the directory of a judged run. Only a failure to write the results or the report is an error.

@@ -125,12 +125,11 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	mismatch := e.mismatch(s)
 	invalid := s.Verdict == checking.Invalid
 	foundPlanted := s.Bug != "" && e.Violation() && mismatch == "" && !s.CutShort
-	brokeLaunch := foundPlanted && s.Had != nil && s.Had.Load == 0 // as two leaders of the first term can
 
 	switch {
 	case e.forbids(s):
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())
-	case trouble != "" && !brokeLaunch:
+	case trouble != "":
 		return Broken, "", "the run ended early: " + trouble
 	case invalid && mismatch != "" && !s.CutShort && s.Shortened == "":
 		return Failed, "", strings.TrimSpace(mismatch + " " + s.Story.Chain())

@@ -2,7 +2,6 @@ package reports
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -187,22 +186,12 @@ func TestAUsersCheckerOfRaftsRulesIsIgnoredToo(t *testing.T) {
 	require.Empty(t, Expectation("invalid:linear").Unmet(s))
 }
 
-func TestOnlyAPlantedBugThatWasFoundExcusesAFailedLaunch(t *testing.T) {
-	for _, c := range []struct {
-		bug    string
-		expect Expectation
-		load   time.Duration
-		want   Status
-	}{
-		{"two-votes", "finds:leader/double-leader", 0, Passed},
-		{"two-votes", "finds:leader/double-leader", time.Second, Broken},
-		{"two-votes", "finds:linear/stale-read", 0, Broken},
-		{"", "finds:leader/double-leader", 0, Broken},
-	} {
-		s := Summary{
-			Verdict: checking.Invalid, Bug: c.bug, Signatures: []string{"leader/double-leader"}, Had: &Conditions{Load: c.load},
-		}
-		status, _, _ := c.expect.Judge(s, "the cluster does not serve")
-		require.Equal(t, c.want, status, "%+v", c)
+func TestAPlantedBugExcusesNoError(t *testing.T) {
+	s := Summary{
+		Verdict: checking.Invalid, Bug: "two-votes", Signatures: []string{"leader/double-leader"}, Had: &Conditions{},
+	}
+	for trouble, want := range map[string]Status{"": Passed, "a container cannot be removed": Broken} {
+		status, _, _ := Expectation("finds:leader/double-leader").Judge(s, trouble)
+		require.Equal(t, want, status, trouble)
 	}
 }
