@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -66,6 +69,8 @@ func (r Runner) withDefaults(ctx context.Context, t harness.Test) (harness.Test,
 		return t, errors.New("a test needs a target")
 	}
 
+	chooseSeed(&t)
+
 	// Each step depends on the settings of those before it.
 	steps := []func(*harness.Test) error{
 		setSizeAndLoad, setWorkload, setFaults, applyPromise, r.describe,
@@ -77,6 +82,13 @@ func (r Runner) withDefaults(ctx context.Context, t harness.Test) (harness.Test,
 		}
 	}
 	return t, nil
+}
+
+// chooseSeed replaces the seed 0 with a random one, unless a command that repeats the test has already fixed it.
+func chooseSeed(t *harness.Test) {
+	if t.About.Command == "" {
+		set(&t.Seed, 1+uint64(rand.Uint32()))
+	}
 }
 
 // setSizeAndLoad sets the numbers of nodes and clients, the load, and the timeouts. The target's defaults come first.
@@ -235,6 +247,7 @@ func (r Runner) describe(t *harness.Test) error {
 		names = append(names, w.Name)
 	}
 	set(&a.Workload, cmp.Or(strings.Join(names, ","), nameOf(t.Workload)))
+	a.OmittedWorkloads = omittedWorkloads(t)
 	if t.Fleet != nil {
 		set(&a.Fleet, nameOf(t.Fleet))
 	}
@@ -264,6 +277,23 @@ func (r Runner) describe(t *harness.Test) error {
 		a.Checkers = r.checkersOf(t)
 	}
 	return nil
+}
+
+// omittedWorkloads names the built-in workloads that a test's target supports, but that the test does not have.
+func omittedWorkloads(t *harness.Test) (names []string) {
+	used, all := strings.Split(t.About.Workload, ","), workloads.Default()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		w, err := all[name].New(flag.NewFlagSet(name, flag.ContinueOnError))(t.Seed)
+		if err != nil || slices.Contains(used, name) {
+			continue
+		}
+		missing := capability.Missing(w.Needs(), target.Capabilities(t.Target))
+		fallback, hasFallback := w.(workload.FallbackProvider)
+		if len(missing) == 0 || hasFallback && fallback.OptionsWithout(missing) != nil {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // CheckersFor returns the names of the checkers that would judge a test with its nodes and workloads set. If the test

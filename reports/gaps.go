@@ -11,9 +11,21 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Gaps lists what the verdict does not cover: the operations that never succeeded, the checks that did not apply, and
-// what the target or the length of the run ruled out. [history.Notes.Omissions] has the faults that were left out.
+// Gaps lists what the verdict does not cover: the kinds of fault and the workloads that the run left out, the operations
+// that never succeeded, the checks that did not apply, and what the target or the length of the run ruled out.
+// [history.Notes.Omissions] says why planned faults were left out.
 func (r Run) Gaps() (gaps []string) {
+	if faults := r.omittedFaults(); faults != nil {
+		gaps = append(gaps, "faults: "+strings.Join(faults, ", "))
+	}
+	if t, _ := r.History.Test(); t.OmittedWorkloads != nil {
+		gaps = append(gaps, "workloads: "+strings.Join(t.OmittedWorkloads, ", "))
+	}
+	return append(gaps, r.gapsOfChecks()...)
+}
+
+// gapsOfChecks lists the gaps in what the run did have.
+func (r Run) gapsOfChecks() (gaps []string) {
 	if operations := r.neverSucceeded(); operations != nil {
 		gaps = append(gaps, "these operations never succeeded: "+strings.Join(operations, ", "))
 	}

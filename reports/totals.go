@@ -34,6 +34,9 @@ type Totals struct {
 	Starved int `json:"starved,omitempty"`
 	// Gaps counts the runs by what they did not test.
 	Gaps map[string]int `json:"gaps,omitempty"`
+	// OmittedFaults and OmittedWorkloads count the runs by the kinds of fault and the workloads that they left out.
+	OmittedFaults    map[string]int `json:"omitted_faults,omitempty"`
+	OmittedWorkloads map[string]int `json:"omitted_workloads,omitempty"`
 	// Controls counts the runs that had to find a violation, and Expected those that did, by its signature. A control
 	// counts in the other fields only if it found another violation in a server without planted bugs.
 	Controls int            `json:"controls,omitempty"`
@@ -75,11 +78,18 @@ func (r Run) totals(s Summary) *Totals {
 	}
 
 	t.addFaults(r.History.Notes().Faults)
-	t.Gaps = map[string]int{}
-	for _, gap := range slices.Concat(r.History.Notes().Omissions(), r.Gaps(), t.unchecked()) {
-		t.Gaps[gap] = 1
-	}
+	t.Gaps = oneEach(slices.Concat(r.History.Notes().Omissions(), r.gapsOfChecks(), t.unchecked()))
+	t.OmittedFaults = oneEach(r.omittedFaults())
+	t.OmittedWorkloads = oneEach(test.OmittedWorkloads)
 	return t
+}
+
+func oneEach(names []string) map[string]int {
+	counts := map[string]int{}
+	for _, name := range names {
+		counts[name] = 1
+	}
+	return counts
 }
 
 // serverOf names the server of a test. The version that it reported is added if the target has none.

@@ -53,7 +53,7 @@ func totalsOf(s reports.Suite) *totals {
 	if len(s.Totals) == 0 {
 		return nil
 	}
-	t := &totals{Gaps: gapsOf(s.Totals)}
+	t := &totals{Gaps: append(omissionsOf(s.Totals), gapsOf(s.Totals)...)}
 	t.Servers = slices.DeleteFunc(slices.Clone(s.Totals), func(server reports.Totals) bool { return server.Runs == 0 })
 	if len(t.Servers) > 0 {
 		t.Properties = properties(t.Servers)
@@ -153,6 +153,21 @@ func listCounts(counts map[string]int) string {
 		names[i] = fmt.Sprintf("%d %s", counts[name], name)
 	}
 	return strings.Join(names, ", ")
+}
+
+// omissionsOf lists the kinds of fault and the workloads that all runs of a server left out.
+func omissionsOf(all []reports.Totals) (gaps []gap) {
+	for _, t := range all {
+		add := func(label string, omitted map[string]int) {
+			inSomeRun := func(name string) bool { return omitted[name] < t.Runs }
+			if names := slices.DeleteFunc(slices.Sorted(maps.Keys(omitted)), inSomeRun); len(names) > 0 {
+				gaps = append(gaps, gap{label + strings.Join(names, ", "), "all runs of " + t.Server, t.Runs})
+			}
+		}
+		add("Faults: ", t.OmittedFaults)
+		add("Workloads: ", t.OmittedWorkloads)
+	}
+	return gaps
 }
 
 // gapsOf lists each gap once, with the runs that had it.

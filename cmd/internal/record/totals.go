@@ -83,6 +83,8 @@ func (all totals) addTotals(t reports.Totals) {
 	sum.Controls += t.Controls
 	sum.OtherFaults = addCounts(sum.OtherFaults, t.OtherFaults)
 	sum.Gaps = addCounts(sum.Gaps, t.Gaps)
+	sum.OmittedFaults = addCounts(sum.OmittedFaults, t.OmittedFaults)
+	sum.OmittedWorkloads = addCounts(sum.OmittedWorkloads, t.OmittedWorkloads)
 	sum.Expected = addCounts(sum.Expected, t.Expected)
 }
 
