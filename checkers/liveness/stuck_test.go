@@ -402,6 +402,7 @@ func TestUnfinishedWorkDuringASnapshot(t *testing.T) {
 		"installed during it":       {behind, 1, []history.Event{sends(20, "n1"), installs(31, "n2")}, checking.Unknown},
 		"installed by another":      {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n3")}, checking.Unknown},
 		"installed before it":       {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n2")}, checking.Invalid},
+		"sent without a line":       {behind, 1, []history.Event{installs(21, "n3")}, checking.Unknown},
 		"sent after it":             {behind, 1, []history.Event{sends(33, "n1")}, checking.Invalid},
 		"sent by a former leader":   {behind, 1, []history.Event{sends(20, "n3")}, checking.Invalid},
 		"the leader has CPU time":   {behind, 0, []history.Event{sends(25, "n1")}, checking.Invalid},

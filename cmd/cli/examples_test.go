@@ -32,7 +32,7 @@ func TestDescribedExamples(t *testing.T) {
 	for example, c := range exampleFiles {
 		t.Run(example, func(t *testing.T) {
 			clitest.Parallel(t)
-			flags := c.flags + " --min-rate 10 --target ../../docs/examples/" + example
+			flags := c.flags + " --fleet local --min-rate 10 --target ../../docs/examples/" + example
 			faults := []string{"isolate n2", "isolate n3"}
 			if strings.HasPrefix(example, "python/") { // programs for Maelstrom keep nothing on disk
 				faults[1] = "kill n3"

@@ -21,7 +21,7 @@ import (
 // short returns the command line of a five-second run on the local fleet.
 func short(t *testing.T, more ...string) []string {
 	return append([]string{
-		"run", "--profile", "fixed", "-o", t.TempDir(), "--time-limit", "5s", "--rate", "400", "--hold", "400ms", "--rest", "600ms", "--seed", "1",
+		"run", "--fleet", "local", "--profile", "fixed", "-o", t.TempDir(), "--time-limit", "5s", "--rate", "400", "--hold", "400ms", "--rest", "600ms", "--seed", "1",
 	}, more...)
 }
 

@@ -160,8 +160,20 @@ func TestRandomSettingsOfAConfiguredRun(t *testing.T) {
 	out := unwrapped(requireExit(t, child.Valid, args...))
 	require.Contains(t, out, "--op-timeout 1s")
 	require.NotContains(t, out, "--op-timeout 260ms")
-	require.Contains(t, out, "Give --nodes")
-	require.NotContains(t, unwrapped(requireExit(t, child.Valid, append(args, "--nodes=3")...)), "Give --nodes")
+}
+
+func TestTheConfigurationStatesTheSize(t *testing.T) {
+	etcd := writeFile(t, "etcd.yaml", "name: a\ninitial-advertise-peer-urls: http://127.0.0.1:1\n"+
+		"initial-cluster: a=http://127.0.0.1:1,b=http://127.0.0.1:2\n")
+	consul := writeFile(t, "consul.hcl", "server = true\nbootstrap_expect = 7\n")
+	for flags, want := range map[string]string{
+		"--target etcd --server-config " + etcd:                     "on 2 nodes",
+		"--target etcd --nodes 5 --server-config " + etcd:           "on 5 nodes",
+		"--target consul --server-config " + consul:                 "on 7 nodes",
+		"--target consul --profile fixed --server-config " + consul: "on 7 nodes",
+	} {
+		require.Contains(t, requireExit(t, child.Valid, strings.Fields("run --dry-run "+flags)...), want, flags)
+	}
 }
 
 func TestADryRunSaysWhatOnlyARunCanTell(t *testing.T) {

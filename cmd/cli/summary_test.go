@@ -88,10 +88,10 @@ func TestIntroduction(t *testing.T) {
 		introducePlan(console.Printer{Writer: &out}, p, verbose)
 		return out.String()
 	}
-	require.Equal(t, "Testing raft on 3 nodes (fleet local) for 30s with seed 3.\n"+
+	require.Equal(t, "Testing raft on 3 nodes (fleet netns) for 30s with seed 3.\n"+
 		"Workload: register (27 clients). Nemesis: random-faults.\n"+
 		"Other settings, server flags included, are randomized; --verbose lists them.\n\n", introduce(false, "--seed 3"))
-	require.Equal(t, "Testing raft on 1 node (fleet local) for 30s with seed 1.\n"+
+	require.Equal(t, "Testing raft on 1 node (fleet netns) for 30s with seed 1.\n"+
 		"Workload: register (2 clients). Nemesis: kill. Planted bug: stale-read.\n\n",
 		introduce(false, "--profile fixed --nodes 1 --nemesis kill --bug stale-read --seed 1"))
 	require.Regexp(t, `\nFleet local: .*\nRandomized from the seed: .*--clients 27.*\nWith all settings: sunder run --profile fixed `,
