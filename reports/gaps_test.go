@@ -68,7 +68,7 @@ func TestUncheckedSyncsAreListedOnce(t *testing.T) {
 		})
 		addNote(t, h, history.FTap, history.Tap{Protocol: "hashicorp/raft", NoSync: true})
 		wire := checking.Result{Checker: "wire", Verdict: checking.Valid, Needs: checkers.Default()["wire"].Facts.Needs}
-		require.Equal(t, []string{want}, Run{History: h, Results: []checking.Result{wire}}.Gaps())
+		require.Equal(t, []string{want}, Run{History: h, Results: []checking.Result{wire}}.gapsOfChecks())
 	}
 }
 
@@ -77,4 +77,16 @@ func addNote(t *testing.T, h *history.History, f string, value any) {
 	text, err := json.Marshal(value)
 	require.NoError(t, err)
 	require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: f, Value: text}))
+}
+
+func TestOmittedFaultsAndWorkloadsAreNamed(t *testing.T) {
+	h := &history.History{}
+	addNote(t, h, history.FTest, history.Test{Version: 1, Nodes: []string{"n1"}, OmittedWorkloads: []string{"election", "lock"}})
+	run := Run{History: h}
+	require.Contains(t, run.Gaps()[0], "power failures of all members")
+	require.Equal(t, "workloads: election, lock", run.Gaps()[1])
+
+	totals := run.totals(Summary{})
+	require.Equal(t, 1, totals.OmittedFaults["power failures of all members"])
+	require.Equal(t, map[string]int{"election": 1, "lock": 1}, totals.OmittedWorkloads)
 }

@@ -33,7 +33,7 @@ func TestForeignHistoryRegressions(t *testing.T) {
 		"history.txt":                 {code: child.Invalid, says: []string{"read -> 7", "No operation wrote 7"}},
 		"bom.edn":                     {code: child.Valid},
 		"json-array.json":             {code: child.Unknown, says: []string{"no value that was written was ever read back"}},
-		"cas-three-tuple.edn":         {code: child.Valid, says: []string{"4 operations on 2 keys"}},
+		"cas-three-tuple.edn":         {code: child.Valid, says: []string{"5 operations on 2 keys"}},
 		"cas-found-old.jsonl":         {code: child.Invalid, says: []string{"cas 4 found 4"}},
 		"key-with-newline.jsonl":      {code: child.Invalid, says: []string{`key "a\n::error file=x::injected" is not linearizable`}},
 		"number-forms.jsonl":          {code: child.Valid},
@@ -43,7 +43,7 @@ func TestForeignHistoryRegressions(t *testing.T) {
 		"a transaction": {text: `{:process 0 :type :invoke :f :txn :value [[:append 9 1]]} {:process 0 :type :ok :f :txn :value [[:append 9 1]]}`,
 			code: child.Unknown, says: []string{"read another transaction's append"}},
 		"a nil of a key": {text: keyed + `{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" nil]}
-			{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" 1]}`, code: child.Valid},
+			{:process 1 :type :invoke :f :read :value ["a" nil]} {:process 1 :type :ok :f :read :value ["a" 1]}`, code: child.Invalid},
 		"processes with names": {text: `{:process "c-1" :type :invoke :f :write :value 1} {:process :c2 :type :invoke :f :read :value nil} {:process :nemesis :type :info :f :start}
 			{:process "c-1" :type :ok :f :write :value 1} {:process :c2 :type :ok :f :read :value 2}`, code: child.Invalid, says: []string{"read -> 2"}},
 		"a completion says what was written": {text: `{:process 0 :type :invoke :f :write :value nil} {:process 0 :type :ok :f :write :value 3}

@@ -108,7 +108,7 @@ func TestReadEDNRefuses(t *testing.T) {
 		"[{:process 0 :type :invoke :f :read}":                                                                      "middle of a form",
 		"[{:process 0 :type :invoke :f :read}] 4":                                                                   "unexpected text after the operations",
 		"{:process 0 :type :invoke":                                                                                 "middle of a form",
-		"{:process 0 :type :ok :f :read}":                                                                           "h.edn:1: process 0 completes (fail) without an open call",
+		"{:process 0 :type :ok :f :read}":                                                                           "h.edn:1: process 0 completes (ok) without an open call",
 		"{:process 0 :type :invoke :f :read}\n{:process 0 :type :invoke :f :read}":                                  "h.edn:2: process 0 calls while",
 		"{:process 0 :type :invoke :f :w} {:process 0 :type :info :f :w} {:process 0 :type :invoke :f :w}":          "calls again after an info",
 	} {
@@ -158,38 +158,22 @@ func TestWriteEDN(t *testing.T) {
 	require.ErrorContains(t, WriteEDN(&b, h, &key), `no client touched the key "c"`)
 }
 
-func TestWithDeletesNilIsAValue(t *testing.T) {
+func TestNilIsAValue(t *testing.T) {
 	call := func(f, asked, answer string) string {
 		return fmt.Sprintf("{:process 0 :type :invoke :f :%s :value %s} {:process 0 :type :ok :f :%s :value %s}\n",
 			f, asked, f, answer)
 	}
 	read, keyedRead := call("read", "nil", "nil"), call("read", "[1 nil]", "[1 nil]")
-	for name, tt := range map[string]struct {
-		text    string
-		isValue bool
-	}{
-		"delete":                {call("delete", "nil", "nil") + read, true},
-		"delete of another key": {call("delete", "[2 nil]", "[2 nil]") + keyedRead, true},
-		"exported delete":       {call("write", "nil", "nil") + read, true},
-		"exported with a key":   {call("write", "[2 nil]", "[2 nil]") + keyedRead, true},
-		"swap for nil":          {call("cas", "[7 nil]", "[7 nil]") + read, true},
-		"keyed swap for nil":    {call("cas", "[2 [7 nil]]", "[2 [7 nil]]") + keyedRead, true},
-		"swap of nil":           {call("cas", "[nil 7]", "[nil 7]") + read, false},
-		"unanswered delete": {
-			call("write", "7", "7") + read + "{:process 0 :type :invoke :f :write :value nil}", true,
-		},
-		"unanswered, and values only in completions": {
-			call("write", "nil", "7") + read + "{:process 0 :type :invoke :f :write :value nil}", false,
-		},
-		"only invoked with it":  {call("write", "7", "nil") + read, false},
-		"only completed with 7": {call("write", "nil", "7") + read, false},
-		"a pair as the value":   {call("write", "[2 nil]", "[2 nil]") + read, false},
+	for name, text := range map[string]string{
+		"a write":               call("write", "7", "7") + read,
+		"a write with a key":    call("write", "[1 7]", "[1 7]") + keyedRead,
+		"a delete":              call("delete", "nil", "nil") + read,
+		"an exported delete":    call("write", "nil", "nil") + read,
+		"only completed with 7": call("write", "nil", "7") + read,
 	} {
-		t.Run(name, func(t *testing.T) {
-			h, err := ReadEDN(strings.NewReader(tt.text), "h.edn")
-			require.NoError(t, err)
-			require.Equal(t, tt.isValue, strings.HasPrefix(eventsOf(h)[3], "0 ok read"), eventsOf(h))
-		})
+		h, err := ReadEDN(strings.NewReader(text), "h.edn")
+		require.NoError(t, err, name)
+		require.True(t, strings.HasPrefix(eventsOf(h)[3], "0 ok read"), "%s: %v", name, eventsOf(h))
 	}
 }
 

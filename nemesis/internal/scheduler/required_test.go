@@ -77,7 +77,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 		m := w.Next(r, v)
 		for _, f := range v.Standing {
 			if required[f.ID] != "" && slices.Contains(m.Heal, f.ID) && !f.Unconfirmed &&
-				(c.leaderless || f.Fault.Nodes[0] != lead || f.Fault.Family == "replace") {
+				(c.leaderless || f.Fault.Nodes[0] != lead || f.Fault.Family == "replace" || f.Fault.Family == "power") {
 				require.NotContains(t, completed, required[f.ID], "once is enough")
 				completed[required[f.ID]] = f.Since
 			}
@@ -95,6 +95,8 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 				case follower:
 					required[id] = follower
 					require.True(t, c.leaderless || f.Fault.Nodes[0] != lead)
+				case all:
+					require.ElementsMatch(t, v.Nodes, f.Fault.Nodes)
 				case leader:
 					require.True(t, c.leaderless || f.Fault.Nodes[0] == lead && rushed == lead)
 				}
@@ -107,7 +109,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 	return completed
 }
 
-func TestEverySeedHasBothFailoversAndAFollowerPartition(t *testing.T) {
+func TestEverySeedHasBothFailoversAPowerFailureAndAFollowerPartition(t *testing.T) {
 	for name, c := range map[string]electingCluster{
 		"fast":        {election: 100 * time.Millisecond},
 		"medium":      {election: 400 * time.Millisecond},
@@ -121,7 +123,8 @@ func TestEverySeedHasBothFailoversAndAFollowerPartition(t *testing.T) {
 			crashFirst := map[bool]bool{}
 			for seed := range uint64(15) {
 				began := c.run(t, seed)
-				require.Len(t, began, 3, "seed %d", seed)
+				require.Len(t, began, 4, "seed %d", seed)
+				require.Contains(t, began, "power", "seed %d", seed)
 				crashFirst[began["kill"] < began["partition"]] = true
 			}
 			require.Len(t, crashFirst, 2, "the seed decides the order")
@@ -134,7 +137,7 @@ func TestEverySeedReplacesAMemberOfAService(t *testing.T) {
 		for seed := range uint64(15) {
 			began := electingCluster{election: election, service: true}.run(t, seed)
 			require.Contains(t, began, "replace", "seed %d", seed)
-			require.Len(t, began, 4, "seed %d", seed)
+			require.Len(t, began, 5, "seed %d", seed)
 		}
 	}
 }

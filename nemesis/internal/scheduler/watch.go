@@ -102,7 +102,8 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 	w.since = v.Elapsed
 	w.playing = newPlay(c, r, next)
 	w.playing.leaderless = w.leaderless(v)
-	w.playing.brisk = w.inSearch()
+	failsPower := w.candidate == nil && w.required.current.role == all // which needs no steady leader
+	w.playing.brisk = w.inSearch() || failsPower
 }
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
