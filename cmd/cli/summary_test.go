@@ -57,9 +57,9 @@ func TestASummarySaysWhatWasNotTested(t *testing.T) {
 		return filepath.Join(root, "cmd/internal/compat/testdata/releases/da992cf9/run", name)
 	}
 	require.Contains(t, requireExit(t, child.Valid, "check", run("etcd-wire")),
-		"not tested   syncs of Raft's log, because the run has no simulated disks")
+		"             syncs of Raft's log, because the run has no simulated disks")
 	require.Contains(t, requireExit(t, child.Invalid, "check", run("consul-tree"), "--known-bugs", "fail"),
-		"not tested   Raft's rules on the wire, because the members' messages are encrypted")
+		"             Raft's rules on the wire, because the members' messages are encrypted")
 }
 
 func TestSummaryOfAViolation(t *testing.T) {
@@ -94,6 +94,6 @@ func TestIntroduction(t *testing.T) {
 	require.Equal(t, "Testing raft on 1 node (fleet netns) for 30s with seed 1.\n"+
 		"Workload: register (2 clients). Nemesis: kill. Planted bug: stale-read.\n\n",
 		introduce(false, "--profile fixed --nodes 1 --nemesis kill --bug stale-read --seed 1"))
-	require.Regexp(t, `\nFleet local: .*\nRandomized from the seed: .*--clients 27.*\nWith all settings: sunder run --profile fixed `,
+	require.Regexp(t, `\nFleet netns: .*\nRandomized from the seed: .*--clients 27.*\nWith all settings: sunder run --profile fixed `,
 		introduce(true, "--seed 3"))
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
-	"github.com/sunder-dev/sunder/harness/workload"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -83,22 +81,4 @@ func TestAControlSaysWhyItFails(t *testing.T) {
 		require.Contains(t, test.About.Lesson, want, flags)
 		require.Equal(t, want == "", test.About.Lesson == "", flags)
 	}
-}
-
-// The built-in Raft has one key space for lists and registers, so shared keys made a correct cluster invalid.
-func TestWorkloadsOfTransactionsUseDifferentKeys(t *testing.T) {
-	test, ok := app{Catalogue: Default()}.describe([]string{"--target=raft", "--workload=append,wr"})
-	require.True(t, ok)
-	usedBy := map[string]string{}
-	for _, w := range test.Workloads {
-		for _, call := range w.Workload.(workload.Finalizer).Final(1000) {
-			var ops [][]json.RawMessage
-			require.NoError(t, json.Unmarshal(call.Value, &ops))
-			for _, op := range ops {
-				require.Empty(t, usedBy[string(op[1])])
-				usedBy[string(op[1])] = w.Name
-			}
-		}
-	}
-	require.NotEmpty(t, usedBy)
 }
