@@ -24,7 +24,7 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	stdout, stderr := live(t, child.Valid, short(t)...)
 	require.Contains(t, stdout, "VALID  raft/register/mix seed 1")
 	require.True(t, strings.HasPrefix(stderr, "Testing raft on 5 nodes (fleet local) for 5s with seed 1.\n"), stderr)
-	require.Contains(t, stdout, "\nrepeat: sunder run --hold 400ms --profile fixed --rate 400 --rest 600ms --time-limit 5s --seed 1\n")
+	require.Contains(t, stdout, "\nrepeat: sunder run --fleet local --hold 400ms --profile fixed --rate 400 --rest 600ms --time-limit 5s --seed 1\n")
 
 	report := lastLine(stdout)
 	dir := filepath.Dir(report)

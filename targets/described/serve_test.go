@@ -41,5 +41,6 @@ func TestCompanionsGetTheDescriptionAsTheTestChangedIt(t *testing.T) {
 	decoded, err := decodeTarget(strings.TrimPrefix(env[0], descriptionEnv+"="))
 	require.NoError(t, err)
 	require.Contains(t, decoded.(*Target).description.Driver.Operations, opCAS)
+	decoded.(*Target).description.mistakes = target.(*Target).description.mistakes // each target has its own
 	require.Equal(t, target.(*Target).description, decoded.(*Target).description)
 }

@@ -27,5 +27,5 @@ func TestTheSummarySaysWhatWasPromisedAndLeftOut(t *testing.T) {
 	require.Contains(t, rows[0].Text, "at most 40 calls a second")
 	require.Equal(t, []Row{
 		{"not tested", "faults of more than 30s, after which retries can repeat writes; use --time-limit 5m"},
-	}, s.untested())
+	}, s.untested()[1:], "after the kinds of fault")
 }

@@ -36,7 +36,7 @@ func TestTheLabelNotTestedAppearsOnce(t *testing.T) {
 		"invalid":          {omits, checking.Invalid, false, 1},
 		"valid":            {omits, checking.Valid, false, 1},
 		"verbose":          {omits, checking.Valid, true, 1},
-		"nothing left out": {history.Test{}, checking.Invalid, false, 0},
+		"nothing left out": {history.Test{ExternalFaults: true}, checking.Invalid, false, 0},
 	} {
 		s := summaryOf(t, c.test, c.verdict)
 		s.Verbose = c.verbose
