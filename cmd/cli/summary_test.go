@@ -57,9 +57,9 @@ func TestASummarySaysWhatWasNotTested(t *testing.T) {
 		return filepath.Join(root, "cmd/internal/compat/testdata/releases/da992cf9/run", name)
 	}
 	require.Contains(t, requireExit(t, child.Valid, "check", run("etcd-wire")),
-		"not tested   syncs of Raft's log, because the run has no simulated disks")
+		"             syncs of Raft's log, because the run has no simulated disks")
 	require.Contains(t, requireExit(t, child.Invalid, "check", run("consul-tree"), "--known-bugs", "fail"),
-		"not tested   Raft's rules on the wire, because the members' messages are encrypted")
+		"             Raft's rules on the wire, because the members' messages are encrypted")
 }
 
 func TestSummaryOfAViolation(t *testing.T) {
@@ -88,12 +88,12 @@ func TestIntroduction(t *testing.T) {
 		introducePlan(console.Printer{Writer: &out}, p, verbose)
 		return out.String()
 	}
-	require.Equal(t, "Testing raft on 3 nodes (fleet local) for 30s with seed 3.\n"+
+	require.Equal(t, "Testing raft on 3 nodes (fleet netns) for 30s with seed 3.\n"+
 		"Workload: register (27 clients). Nemesis: random-faults.\n"+
 		"Other settings, server flags included, are randomized; --verbose lists them.\n\n", introduce(false, "--seed 3"))
-	require.Equal(t, "Testing raft on 1 node (fleet local) for 30s with seed 1.\n"+
+	require.Equal(t, "Testing raft on 1 node (fleet netns) for 30s with seed 1.\n"+
 		"Workload: register (2 clients). Nemesis: kill. Planted bug: stale-read.\n\n",
 		introduce(false, "--profile fixed --nodes 1 --nemesis kill --bug stale-read --seed 1"))
-	require.Regexp(t, `\nFleet local: .*\nRandomized from the seed: .*--clients 27.*\nWith all settings: sunder run --profile fixed `,
+	require.Regexp(t, `\nFleet netns: .*\nRandomized from the seed: .*--clients 27.*\nWith all settings: sunder run --profile fixed `,
 		introduce(true, "--seed 3"))
 }

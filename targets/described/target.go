@@ -95,6 +95,7 @@ func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 	}
 	d.implyClaim()
 	d.findSecrets()
+	d.mistakes = make(chan error, 1)
 	t := &Target{description: d, flags: flags, ports: d.Ports}
 	t.shards.MaxIdleConnsPerHost, t.shards.DisableCompression = math.MaxInt, true
 	if err := t.addRoles(b); err != nil {
@@ -299,3 +300,6 @@ func (t *Target) claimIn(line []byte) (term uint64, ok bool) {
 	}
 	return term, true
 }
+
+// Mistakes delivers the first mistake in the file that an answer shows. The harness then ends the run.
+func (t *Target) Mistakes() <-chan error { return t.description.mistakes }

@@ -50,7 +50,7 @@ func (w *watch) hasEpisodes() bool { return w.focus == defaultRun || w.focus == 
 
 func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
-	w.required.plan(r, v, w.mustReplace(v))
+	w.required.plan(r, v, w.mustReplace(v), !w.inSearch() && w.swarm.supports(v, "power"))
 	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
 		w.endPlay(v) // the next play heals its faults
 	}
@@ -102,7 +102,8 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 	w.since = v.Elapsed
 	w.playing = newPlay(c, r, next)
 	w.playing.leaderless = w.leaderless(v)
-	w.playing.brisk = w.inSearch()
+	failsPower := w.candidate == nil && w.required.current.role == all // which needs no steady leader
+	w.playing.brisk = w.inSearch() || failsPower
 }
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
