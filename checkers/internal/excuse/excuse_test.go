@@ -314,6 +314,9 @@ func TestBoundaries(t *testing.T) {
 		return may
 	}
 	trusted := func(l *Ledger) { l.notes.Faults[0].Evidence = []byte(`{"trusts_answer": true}`) }
+	cutLater := func(at time.Duration) event {
+		return func(l *Ledger) { l.notes.Faults = append(l.notes.Faults, history.Fault{Index: 1, Began: at, Healed: at + s}) }
+	}
 	cases := map[*Rule][]boundary{
 		Restart: {
 			begins(10*s, kill), ends(12*s, kill), onlyItsNode(kill), needs(kill, unplug), needs(kill, pause), needs(kill, idleKill),
@@ -425,6 +428,11 @@ func TestBoundaries(t *testing.T) {
 		},
 		LostSyncedData: {onlyItsNode(erase), needs(erase, diskError), needs(nothing, replace, erase)},
 		UnseenRemoval: {
+			ends(20*s, erase, replace, trusted, succeeded(t, "read")),
+			decides(
+				covers(UnseenRemoval, "n2", 30*s, erase, replace, trusted, succeeded(t, "read"), cutLater(20*s)),
+				covers(UnseenRemoval, "n2", 30*s, erase, replace, trusted, succeeded(t, "read"), cutLater(20*s+1)),
+			),
 			decides(covers(UnseenRemoval, "n2", 30*s, erase, replace, trusted), covers(UnseenRemoval, "n2", 30*s, erase, replace)),
 			decides(covers(UnseenRemoval, "n2", 11*s, erase, replace, trusted), covers(UnseenRemoval, "n2", 11*s-1, erase, replace, trusted)),
 			decides(covers(UnseenRemoval, "n1", 30*s, erase, replace, trusted), covers(UnseenRemoval, "n1", 30*s, erase, trusted)),

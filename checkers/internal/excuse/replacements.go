@@ -63,7 +63,7 @@ func (l *Ledger) replaced(w Window) bool {
 	return removed
 }
 
-// unseenRemovals covers the run from each removal for which the answer to the request is the only evidence.
+// unseenRemovals covers the time from each removal for which the answer to the request is the only evidence.
 func unseenRemovals(l *Ledger) (all []Window) {
 	for _, f := range l.notes.Faults {
 		var seen struct {
@@ -74,11 +74,31 @@ func unseenRemovals(l *Ledger) (all []Window) {
 		}
 		for _, node := range f.Took.Erased {
 			if at, ok := l.Removed(Window{Node: node, From: f.Began, To: history.Never}); ok {
-				all = append(all, Window{AnyNode, at, history.Never, "sunder had erased the disk of " + prose.Quote(node) +
-					", whose removal was only acknowledged, so it may still have been a voter: repeat the run without " +
-					"replacements, as with --nemesis mix"})
+				cause := "sunder had erased the disk of " + prose.Quote(node) + ", whose removal was only acknowledged, so " +
+					"it may still have been a voter: repeat the run without replacements, as with --nemesis mix"
+				all = append(all, Window{AnyNode, at, l.calmRejoin(f, node), cause})
 			}
 		}
 	}
 	return all
+}
+
+// calmRejoin returns when a replaced node first served a call, or [history.Never] if another fault came before that.
+// Until then, the other members were connected and kept their disks, so the cluster never needed what the node lost.
+func (l *Ledger) calmRejoin(replacement history.Fault, node string) time.Duration {
+	served := history.Never
+	for c := range l.calls {
+		if c.Node() == node && c.Kind() == history.OK && c.Begin() >= replacement.Healed {
+			served = c.End()
+			break
+		}
+	}
+
+	disturbs := func(f history.Fault) bool {
+		return f.Index != replacement.Index && !f.Nothing && f.Began <= served && f.Healed >= replacement.Began
+	}
+	if slices.ContainsFunc(l.notes.Faults, disturbs) {
+		return history.Never
+	}
+	return served
 }

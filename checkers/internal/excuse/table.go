@@ -351,7 +351,7 @@ var (
 		Event:    "a member is replaced, and no log shows its removal, which was only acknowledged",
 		Anomaly:  "any violation",
 		Node:     "any",
-		Period:   "the rest of the run",
+		Period:   "until the new member serves, or the rest of the run if another fault comes first",
 		Why:      "If the removal was not committed, sunder has erased the disk of a voter.",
 	})
 	MixedVersion = rule(Rule{
