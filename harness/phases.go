@@ -260,6 +260,13 @@ func (r *runner) leaderServesAlone(ctx context.Context) bool {
 	return observe.LeaderAmong(statuses) != ""
 }
 
+// finalWrites records that the cluster has not recovered after all, if it refuses a write to some key.
+func (r *runner) finalWrites(ctx context.Context, cpuWait func() *float64) {
+	if err := r.clients.FinalWrites(ctx, r.status.patience()); err != nil && ctx.Err() == nil {
+		r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Why: err.Error(), CPUWait: cpuWait()}))
+	}
+}
+
 // examine records what no client can see: the members' states, whether each can lead, their stacks, and their disks.
 // The final writes follow the last read, because they would hide a lost write.
 // Each step disturbs what the earlier ones look at, so the order matters.
@@ -272,9 +279,9 @@ func (r *runner) examine(ctx context.Context, served bool, cpuWait func() *float
 	observe.RecordFinalState(ctx, r.record, r.cluster, settle)
 
 	if served && !r.status.failedFast() && !r.status.stuck.Load() { // a new leader might cure it before the dump
-		observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience(), r.clients.FinalReadsAt)
-		if err := r.clients.FinalWrites(ctx, r.status.patience()); err != nil && ctx.Err() == nil {
-			r.record.Note(history.FRecovery, observe.Encode(history.Recovery{Why: err.Error(), CPUWait: cpuWait()}))
+		failed := observe.RotateLeadership(ctx, r.record, r.cluster, r.status.patience(), r.clients.FinalReadsAt)
+		if !failed && !r.clients.MissedFinalCall() { // either says more than a failed write would
+			r.finalWrites(ctx, cpuWait)
 		}
 	}
 	if ctx.Err() == nil && !r.status.failedFast() {

@@ -148,7 +148,9 @@ func (a app) commandGroups() []cmdline.Group {
 			newUpCommand(a), cmdline.WithoutDefaults(newDoCommand()), cmdline.WithoutDefaults(newDownCommand()),
 		}},
 		{Title: "Examine results", Commands: []*cobra.Command{
-			newCheckCommand(a), newReportCommand(a), newServeCommand(), newShrinkCommand(a), newRepeatCommand(a),
+			newCheckCommand(a), newReportCommand(a), newServeCommand(),
+			// A stranger's directory may have a file of defaults, which would otherwise permit its own programs.
+			cmdline.WithoutDefaults(newShrinkCommand(a)), cmdline.WithoutDefaults(newRepeatCommand(a)),
 			newCompareCommand(a), newExportCommand(), newMergeCommand(a), a.scoreFlags().Command(),
 		}},
 		{Title: "Set up this machine", Commands: []*cobra.Command{

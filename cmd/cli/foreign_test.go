@@ -62,6 +62,7 @@ func TestAFileStartsAProgramThatTheUserHasNamedOrRun(t *testing.T) {
 		target, mark := markingTarget(t)
 		_, _, stderr := typed(t, append(commandsFor(t, target)[name], "--allow", "target="+target, "-o", t.TempDir())...)
 		require.FileExists(t, mark, "%s: %s", name, stderr)
+		requireExit(t, child.Usage, commandsFor(t, target)[name]...) // the permission does not last
 	}
 
 	target, mark := markingTarget(t)
@@ -76,16 +77,15 @@ func TestAFileStartsAProgramThatTheUserHasNamedOrRun(t *testing.T) {
 func TestANamedServerGetsNoPathOfAFileFromElsewhere(t *testing.T) {
 	clitest.Parallel(t)
 	mine, mark := markingTarget(t)
-	file := writeFile(t, "r.yaml", "{finding: linear/stale-read, target: x.yaml, flags: {target-flag: 'log=/home/me/.profile,n=3'}}")
+	file := writeFile(t, "r.yaml", "{finding: linear/stale-read, target: x.yaml, flags: {target-flag: 'dir=2027'}}")
 	for _, args := range [][]string{
 		{"repeat", file, "--target", mine},
 		{"suite", writeFile(t, "s.yaml", fmt.Sprintf("runs: [{reproducer: %q, target: %q}]", file, mine))},
-		{"shrink", runWith(t, `"target":"raft","target-flag":"log=/home/me/.profile,n=3"`)},
+		{"shrink", runWith(t, `"target":"raft","target-flag":"dir=2027"`)},
 	} {
 		code, _, stderr := typed(t, append(args, "-o", t.TempDir())...)
 		require.Equal(t, child.Usage, code, stderr)
-		require.Contains(t, stderr, "target-flag=log=/home/me/.profile")
-		require.NotContains(t, stderr, "n=3")
+		require.Contains(t, stderr, "target-flag=dir=2027")
 		require.NoFileExists(t, mark)
 	}
 }
@@ -123,4 +123,14 @@ func TestASuiteTrustsTheReproducersOfItsRepository(t *testing.T) {
 	requireExit(t, child.Valid, "suite", suite, "--list")
 	require.NoError(t, os.WriteFile(file, []byte(text+"\n# replaced"), 0o644))
 	requireExit(t, child.Usage, "suite", suite, "--list")
+}
+
+func TestADirectoryCannotPermitItself(t *testing.T) {
+	target, mark := markingTarget(t)
+	commands := commandsFor(t, target)
+	t.Chdir(filepath.Dir(writeFile(t, "sunder.yaml", fmt.Sprintf("repeat: {target: %[1]q}\nshrink: {allow: target=%[1]s}", target))))
+	for _, name := range []string{"repeat", "shrink"} {
+		requireExit(t, child.Usage, commands[name]...)
+		require.NoFileExists(t, mark)
+	}
 }

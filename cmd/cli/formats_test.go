@@ -110,13 +110,14 @@ func TestExport(t *testing.T) {
 
 	// A failed export leaves an existing output file intact.
 	none := filepath.Join(t.TempDir(), "none.edn")
-	for _, file := range []string{none, path} {
+	earlier := writeFile(t, "earlier.edn", two)
+	for _, file := range []string{none, earlier} {
 		code, _, stderr := typed(t, "export", path, "--key", "z", "-o", file)
 		require.Equal(t, child.Usage, code)
 		require.Contains(t, stderr, `no client touched the key "z"`)
 	}
 	require.NoFileExists(t, none)
-	kept, err := os.ReadFile(path)
+	kept, err := os.ReadFile(earlier)
 	require.NoError(t, err)
 	require.Equal(t, two, string(kept))
 

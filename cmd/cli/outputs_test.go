@@ -23,7 +23,7 @@ func TestNoCommandReplacesAUsersFile(t *testing.T) {
 	suite := writeFile(t, "s.yaml", briefSuite)
 	file := writeFile(t, "r.yaml", uncheckedCAS+"nemesis: none")
 	for line, names := range map[string]string{
-		"suite " + suite + " -o OUT":                          "summary.md junit.xml suite.json record.jsonl",
+		"suite " + suite + " -o OUT":                          "summary.md junit.xml suite.json record.jsonl index.html",
 		"suite " + suite + " -o OUT --resume":                 "summary.md junit.xml suite.json",
 		"search -o OUT":                                       "summary.md junit.xml suite.json search.html ledger.json coverage.out",
 		"score -o OUT":                                        "score.json score.html",

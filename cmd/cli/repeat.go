@@ -54,8 +54,8 @@ gets an answer. The default is the reproducer's own server. If that is a program
 which you have never run with sunder, you must name it with --allow.
 
 Exit codes: 1 if a try was invalid, through this bug or another; else 2 if the
-answer is unknown for a server; else 0. With --bisect, only this bug gives 1, and
-125 replaces the other failures, so that git skips the commit.`,
+answer is unknown for a server; else 0. With --bisect, only this bug gives 1,
+and 125 replaces the other failures, so that git skips the commit.`,
 		Example: `  sunder repeat reproducer.yaml --source ~/etcd
   sunder repeat reproducer.yaml --target etcd@v3.5.35 --target etcd@v3.6.16
   git bisect run sunder repeat ../reproducer.yaml --source . --bisect`,
@@ -188,9 +188,9 @@ func (f *repeatFlags) confirm(
 	cannotTell := reproducer.Answer{Verdict: reproducer.CannotTell}
 
 	switch {
-	case a.Verdict == reproducer.NotReproduced && t.HasServerOf(ctx, s.ways[0], own):
+	case a.Verdict == reproducer.NotReproduced && t.HasServerOf(ctx, s.ways[0], own, !s.isOwn || f.bisect):
 		cannotTell.Why = prose.Count(a.Clean, "clean run") + " of the server that had the bug, so the reproducer " +
-			"does not work here; to test a fix, name another server"
+			"does not work here; to test a fix, name the server that has it"
 		return cannotTell, nil
 	case a.Verdict == reproducer.Reproduced && f.bisect:
 		control, doubtful, err := t.Control(ctx, a.Way)

@@ -61,15 +61,24 @@ func TestAServerIsRecognizedUnderAnyName(t *testing.T) {
 	on := func(flags reproducer.Flags) reproducer.Reproducer { return reproducer.Reproducer{}.With(flags) }
 	release := on(reproducer.Flags{"target": "etcd@" + a.Targets["etcd"].Version})
 
-	require.True(t, tester.HasServerOf(t.Context(), on(reproducer.Flags{"target": "etcd"}), release))
-	require.False(t, tester.HasServerOf(t.Context(), on(reproducer.Flags{"target": "etcd@v3.5.35"}), release))
+	require.True(t, tester.HasServerOf(t.Context(), on(reproducer.Flags{"target": "etcd"}), release, true))
+	require.False(t, tester.HasServerOf(t.Context(), on(reproducer.Flags{"target": "etcd@v3.5.35"}), release, true))
 
 	// A fix may replace a program in place, so only its content counts.
 	self, err := os.Executable()
 	require.NoError(t, err)
 	program := on(reproducer.Flags{"target": "etcd", "program": self})
-	require.False(t, tester.HasServerOf(t.Context(), program, program))
-	program.Rate.Server = a.identifyServer(t.Context(), program.Settings().Args())
-	require.True(t, tester.HasServerOf(t.Context(), program, program))
-	require.False(t, tester.HasServerOf(t.Context(), release, program))
+	require.False(t, tester.HasServerOf(t.Context(), program, program, true))
+	program.Rate.Server, _ = a.identifyServer(t.Context(), program.Settings().Args())
+	require.True(t, tester.HasServerOf(t.Context(), program, program, true))
+	require.False(t, tester.HasServerOf(t.Context(), release, program, true))
+
+	// A target file can start code that sunder does not see, so the user's word decides.
+	path, _ := markingTarget(t)
+	file := on(reproducer.Flags{"target": path})
+	file.Rate.Server, _ = a.identifyServer(t.Context(), file.Settings().Args())
+	require.True(t, tester.HasServerOf(t.Context(), file, file, false))
+	require.False(t, tester.HasServerOf(t.Context(), file, file, true))
+	require.NoError(t, os.WriteFile(path, append(storedBytes(t, path), "# fixed"...), 0o644))
+	require.False(t, tester.HasServerOf(t.Context(), file, file, false))
 }

@@ -150,6 +150,9 @@ func (f *repeatFlags) writeRate(cmd *cobra.Command, own reproducer.Reproducer, s
 	if err := r.Write(path); err != nil {
 		return err
 	}
+	if len(f.allowed) == 0 {
+		r.Settings().Trust() // the user has named its server
+	}
 	fmt.Fprintln(cmd.OutOrStdout(), "Use this file, or copy its rate:", path)
 	return cmdline.ExitCode(child.Invalid)
 }

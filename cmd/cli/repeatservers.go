@@ -81,7 +81,7 @@ func (f *repeatFlags) named(r reproducer.Reproducer) []string {
 	named = append(named, "hosts="+f.hosts)
 	for flag, values := range f.servers {
 		for _, value := range *values {
-			named = append(named, reproducer.Flags{flag: value}.Unconfined()...)
+			named = append(named, flag+"="+value)
 		}
 	}
 	return named

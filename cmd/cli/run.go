@@ -71,7 +71,9 @@ func (f *runFlags) run(cmd *cobra.Command) error {
 		return describePlan(cmd.OutOrStdout(), p)
 	}
 
-	f.changed(p.Test.About.Options).Trust()
+	if isTry := f.runDir != "" && cmd.Flags().Changed("fail-fast-on"); !isTry { // --allow holds for one command
+		f.changed(p.Test.About.Options).Trust()
+	}
 
 	pin, err := p.Source.Pin(cmd.Context(), cmd.ErrOrStderr())
 	if err != nil {

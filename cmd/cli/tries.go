@@ -142,18 +142,18 @@ func (a app) checkTry(args []string) (needs []string, err error) {
 	return needs, nil
 }
 
-// identifyServer implements [reproducer.Tester].Identify. It sees all of a release, a working tree and a compiled program.
-func (a app) identifyServer(ctx context.Context, args []string) string {
+// identifyServer implements [reproducer.Tester].Identify.
+func (a app) identifyServer(ctx context.Context, args []string) (sum string, whole bool) {
 	test, planned := a.describe(args)
 	facts, err := a.tested(ctx, args, io.Discard)
-	options := test.About.Options
-	if !planned || err != nil || options["image"] != "" || a.targets().IsFile(options["target"]) {
-		return ""
+	if !planned || err != nil {
+		return "", false
 	}
+	options := test.About.Options
+	whole = options["image"] == "" && !a.targets().IsFile(options["target"])
 	for _, program := range programs.SplitPaths(options["program"]) {
-		if _, err := buildinfo.ReadFile(program); err != nil { // a script can start code that sunder does not see
-			return ""
-		}
+		_, err := buildinfo.ReadFile(program)
+		whole = whole && err == nil // anything but a Go program may be a script
 	}
 
 	var server []string
@@ -164,7 +164,8 @@ func (a app) identifyServer(ctx context.Context, args []string) string {
 		}
 	}
 	slices.Sort(server)
-	return fmt.Sprintf("sum%.5x", sha256.Sum256(fmt.Appendf(nil, "%q %q", server, options["bug"])))
+	server = append(server, options["bug"], options["image"])
+	return fmt.Sprintf("sum%.5x", sha256.Sum256(fmt.Appendf(nil, "%q", server))), whole
 }
 
 // tester builds the server of a reproducer, and returns a tester whose runs go into the directory out.

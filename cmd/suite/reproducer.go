@@ -49,9 +49,9 @@ func (e *entry) addReproducer(path string, rules Rules, common, own reproducer.F
 		return nil, err
 	}
 
-	named := slices.Concat(file.Settings().Trusted(), common.Unconfined(), own.Unconfined())
+	named := slices.Concat(file.Settings().Trusted(), common.Named(), own.Named())
 	for _, target := range e.Target {
-		named = append(named, reproducer.Flags{"target": target}.Unconfined()...)
+		named = append(named, "target="+target)
 	}
 	if unnamed := r.Settings().Unnamed(named); len(unnamed) > 0 && !revision.TracksBoth(path, e.Reproducer) {
 		return nil, fmt.Errorf("it could start any program, reach another host or write outside its run, with %s; "+

@@ -6,10 +6,14 @@ package foreign
 import (
 	"strings"
 	"unicode"
+
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
-// Clip shortens s to at most n characters. A shortened text ends with an ellipsis.
+// Clip shortens s to at most n characters. A shortened text ends with an ellipsis. It masks secrets first, because half
+// of one could not be recognized later.
 func Clip(s string, n int) string {
+	s = secret.Mask(s)
 	count, cut := 0, 0
 	for i := range s {
 		if count == n {

@@ -14,8 +14,9 @@ func find(text string) (all []span) {
 		name, value := firstGroup(groups[2:6]), firstGroup(groups[6:])
 		value.from += len(authScheme.FindString(text[value.from:value.to]))
 
-		// In a request or a log, a plain "key" is one of the store.
-		isOfStore := strings.EqualFold(text[name.from:name.to], "key")
+		// A plain "key" is one of the store, unless it is in the query of a URL.
+		inQuery := strings.HasSuffix(text[:name.from], "?") || strings.HasSuffix(text[:name.from], "&")
+		isOfStore := strings.EqualFold(text[name.from:name.to], "key") && !inQuery
 		isHost := strings.HasSuffix(text[:name.from], "://") // and its port
 		if !isOfStore && !isHost && IsNamed(text[name.from:name.to], text[value.from:value.to]) {
 			all = append(all, value)

@@ -18,22 +18,30 @@ import (
 	"strings"
 )
 
-const words = `secret|pass(?:w|phrase|\b)|pwd|token|credential|encrypt|key\b|auth\b|authorization|cookie`
+const words = `secret|pass(?:w|phrase|_|\b)|pwd|token|credential|encrypt|key\b|auth\b|authorization|cookie`
 
 var (
 	secretWord = regexp.MustCompile(`(?i)` + words)
-	// harmlessName matches a setting that is only about a secret, such as key-file, and a file of Go code.
-	harmlessName = regexp.MustCompile(`(?i)(file|path|dir|ttl|timeout|mode|method|type|policy|\.go)$`)
-	// harmlessValue matches a truth value, a small number, a duration, a template, etcd's default kind of token, and
-	// the token that sunder gives to every cluster.
-	harmlessValue = regexp.MustCompile(`^(?i:|true|false|on|off|yes|no|none|simple|sunder|\d{1,3}|[\d.]+(ms|s|m|h)|\{.*\})$`)
+	// harmlessName matches a setting that is only about a secret, a key of a data model, and a file of Go code.
+	harmlessName = regexp.MustCompile(`(?i)(file|path|dir|ttl|timeout|mode|method|type|policy|\.go)$|^(max|min)[_.-]|` +
+		`(partition|sort|shard|primary|routing).?key$`)
+	// harmlessValue matches a truth value, a small number, a duration, a template, the name of a scheme, and the token that
+	// sunder gives to every cluster.
+	harmlessValue = regexp.MustCompile(`^(?i:|true|false|on|off|yes|no|none|\d{1,3}|[\d.]+(ms|s|m|h)|.*\{\{.*|` +
+		`simple|basic|digest|jwt|m?tls|aes[\d-]*|chacha\d*|sunder)$`)
+	// login matches a user with a password, as in --user root:hunter2.
+	login = regexp.MustCompile(`(?i)user(name)?=[^:\s]+:(\S+)$`)
 
 	// assignment matches a name that suggests a secret, and its value, in flags, URLs, headers, JSON, YAML and HCL.
 	assignment = regexp.MustCompile(`(?i)(?:(-[\w.-]*(?:` + words + `)[\w-]*) +|` +
-		`([\w.-]*(?:` + words + `)[\w.-]*)\\?"? *[=:] *)` +
-		`(?:\\?"((?:[^"\\\n]|\\[^"\n])*)|'([^'\n]*)|(?:bearer +|basic +)?([^\s,"'&=:{\[-][^\s,"'&]*))`)
+		`([\w.-]*(?:` + words + `)[\w.-]*)\\?"? *[=:] *\[? *)` +
+		`(?:\\?"((?:[^"\\\n]|\\[^"\n])*)|'([^'\n]*)|(?:bearer +|basic +)?([^\s,"'&=:{\[|>-][^\s,"'&]*))`)
+	// fileLine matches a setting that fills a line of a file, and a block of YAML. Its groups are the name and the value.
+	fileLine = regexp.MustCompile(
+		`(?im)^[ \t]*([\w.-]*(?:` + words + `)[\w.-]*)(?:: *[|>]-?((?:\n[ \t]+\S+$)+)|[ \t=:]+([^\s"'{\[=:|>].*))`)
 	// userInfo matches the credentials of a URL or a data source name. Its groups are a password and a lone token.
-	userInfo = regexp.MustCompile(`(?:://|^|[\s"'=])[^\s/:@"'=]*:([^\s/@"']+)@|://([^\s/:@"']{16,})@`)
+	userInfo = regexp.MustCompile(`://[^\s/:@"']*:(\d*[^\d\s/"'][^\s"',]*)@|` +
+		`(?:://|^|[\s"'=])[^\s/:@"'=]*:([^\s/@"']+)@|://([^\s/:@"']{16,})@`)
 	// authScheme matches the start of a header's value.
 	authScheme = regexp.MustCompile(`(?i)^(bearer|basic) +`)
 	comment    = regexp.MustCompile(`(?m)^\s*#.*`)
@@ -57,7 +65,8 @@ func init() {
 // password, or the value has further settings of which one suggests it.
 func Is(name, value string) bool {
 	hasSettings := strings.ContainsAny(value, "=:") && secretWord.MatchString(value)
-	return IsNamed(name, value) || hasSettings && !strings.Contains(value, "://") || len(find(value)) > 0
+	hasSecret := login.MatchString(name+"="+value) || len(find(value)) > 0
+	return IsNamed(name, value) || hasSettings && !strings.Contains(value, "://") || hasSecret
 }
 
 // IsNamed is the part of [Is] that goes by the name. The whole value is then secret.
@@ -113,6 +122,18 @@ func Find(text string) {
 	}
 }
 
+// FindInFile is like [Find] for a configuration file, in which a value may fill the rest of its line, or several lines.
+func FindInFile(text string) {
+	Find(text)
+	for _, groups := range fileLine.FindAllStringSubmatch(text, -1) {
+		for _, value := range append(strings.Fields(groups[2]), strings.TrimSpace(groups[3])) {
+			if IsNamed(groups[1], value) {
+				Add(value)
+			}
+		}
+	}
+}
+
 // FindInArguments registers the secrets among the arguments or the environment variables of a program.
 func FindInArguments(words []string) {
 	for i, word := range words {
@@ -122,6 +143,9 @@ func FindInArguments(words []string) {
 		}
 		if !strings.Contains(name, " ") && IsNamed(name, value) {
 			Add(value)
+		}
+		if groups := login.FindStringSubmatch(name + "=" + value); groups != nil {
+			Add(groups[2])
 		}
 		Find(word)
 	}

@@ -30,7 +30,15 @@ func TestIs(t *testing.T) {
 		{"url", "https://h/x?access_token=abc&b=1", true},
 		{"hcl", `encrypt = "c2VjcmV0"`, true},
 		{"hcl", `acl { tokens { agent = "x" } }`, true},
+		{"DB_PASS_ADMIN", "hunter2", true},
+		{"password", "{abc}", true},
+		{"user", "root:hunter2", true},
 
+		{"max-tokens", "1000", false},
+		{"partition-key", "hash", false},
+		{"auth", "basic", false},
+		{"encryption", "aes", false},
+		{"url", "http://h:8080/a@b", false},
 		{"auth-token", "simple", false},
 		{"auth-token-ttl", "3000", false},
 		{"client-cert-auth", "true", false},
@@ -50,6 +58,9 @@ func TestRedact(t *testing.T) {
 		"GET /kv/{key}?token=abc&v=1":               "GET /kv/{key}?token=[secret]&v=1",
 		`{"password":"a b","key":"r1"}`:             `{"password":"[secret]","key":"r1"}`,
 		`{"msg":"bad {\"token\":\"abc\"}"}`:         `{"msg":"bad {\"token\":\"[secret]\"}"}`,
+		"pg://u:a/b@h pg://u:a@b@h":                 "pg://u:[secret]@h pg://u:[secret]@h",
+		"/v1?key=abc":                               "/v1?key=[secret]",
+		`tokens = ["abc"]`:                          `tokens = ["[secret]"]`,
 		"Authorization: Bearer abc":                 "Authorization: Bearer [secret]",
 		`encrypt = "abc"`:                           `encrypt = "[secret]"`,
 		"serve --token abc --a=b":                   "serve --token [secret] --a=b",
@@ -111,4 +122,10 @@ func TestMask(t *testing.T) {
 	err := MaskError(fmt.Errorf("open long-password: %w", fs.ErrNotExist))
 	require.EqualError(t, err, "open [secret]: file does not exist")
 	require.ErrorIs(t, err, fs.ErrNotExist)
+}
+
+func TestFindInFile(t *testing.T) {
+	forget(t)
+	FindInFile("# token: unused\nrequirepass first\npassword: with space, too\nprivate_key: |\n  AAAA\n  BBBB\nport: 1\n")
+	require.Equal(t, "[secret] [secret] [secret] unused port", Mask("first with space, too BBBB unused port"))
 }

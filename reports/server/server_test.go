@@ -244,9 +244,10 @@ func TestThePageOfAMemoryIsServedAsItIs(t *testing.T) {
 	for _, name := range []string{"memory.json", "index.html"} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("1 new"), 0o644))
 	}
-	handler, err := Server{Dir: dir}.Handler()
+	handler, err := Server{Dir: dir, Token: "t"}.Handler()
 	require.NoError(t, err)
-	w := httptest.NewRecorder()
-	handler.ServeHTTP(w, httptest.NewRequest("GET", "http://127.0.0.1/index.html", nil))
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "http://127.0.0.1/index.html", nil)
+	r.Header.Set(tokenHeader, "t")
+	handler.ServeHTTP(w, r)
 	require.Equal(t, "1 new", w.Body.String())
 }

@@ -19,8 +19,8 @@ import (
 const DefaultsFile = "sunder.yaml"
 
 // defaultFlags are default flags for the commands that you run in the file's directory. Each command has a section,
-// which maps flags without their dashes to a value or a list of values. The command line takes precedence, and the runs
-// of a suite, score, search or shrink ignore the file.
+// which maps flags without their dashes to a value or a list of values. The command line takes precedence. "repeat",
+// "shrink", and the runs of a suite, score or search ignore the file.
 //
 //	run:
 //	  target: ./mydb.yaml

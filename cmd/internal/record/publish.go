@@ -2,6 +2,7 @@ package record
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,13 +49,13 @@ func (d *Dir) outputs() []output {
 	return all
 }
 
-// checkFree returns an error if a directory without a job has a file that an output would replace. A user's index stays.
+// checkFree returns an error if a directory without a job has a file that an output would replace.
 func checkFree(dir string) error {
 	names := []string{reports.SummaryFile, SearchPageFile}
 	if !SaysNotStarted(dir) {
 		names = append(names, reports.JUnitFile)
 	}
-	return outdir.CheckFree(dir, names...)
+	return cmp.Or(outdir.CheckFree(dir, names...), index.Replaceable(dir))
 }
 
 // SaysNotStarted reports whether a directory has the JUnit file of a job that could not start.

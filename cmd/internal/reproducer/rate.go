@@ -39,8 +39,8 @@ type Rate struct {
 	// Of is a checksum of the finding, the server, the steps and the settings of those tries. A rate counts only while
 	// that matches, and only on its fleet.
 	Of string `yaml:"of,omitempty"`
-	// Server is a fingerprint of the working tree or the program of those tries. Clean tries of the same one mean that
-	// the reproducer does not work, and not that the bug is fixed.
+	// Server is a fingerprint of the server of those tries, unless sunder supplies it. Clean tries of the same one mean
+	// that the reproducer does not work, and not that the bug is fixed.
 	Server string `yaml:"server,omitempty"`
 	// Avoided names the known bugs that those tries avoided provoking, and that therefore are not needed.
 	Avoided []string `yaml:"avoided,omitempty"`
@@ -136,7 +136,7 @@ func highestRate(clean int) float64 { return 1 - math.Pow(mostLuck, 1/float64(cl
 // A try that ctx cuts short counts as a miss. Misses take longer than hits, so leaving it out would raise the rate.
 func (t *Tester) Measure(ctx context.Context, ways []Reproducer, least, most int) (rate Rate, hit Try, err error) {
 	if ways[0].Starts() != nil {
-		rate.Server = t.identify(ctx, ways[0], t.Pin)
+		rate.Server, _ = t.identify(ctx, ways[0], t.Pin)
 	}
 	for err == nil && ctx.Err() == nil {
 		if rate.Tries >= least && (rate.Tries >= most || rate.Hits >= enoughHits) {

@@ -37,6 +37,9 @@ func Read(path string) (Reproducer, error) {
 	}
 
 	located := r.Settings().locate(filepath.Dir(path))
+	for _, name := range runflag.With(runflag.Pairs) { // a file may leave out the quotes that pflag needs
+		located = located.withParts(name, located.parts(name))
+	}
 	r.Flags = located.without(slices.Collect(maps.Keys(r.fields()))...)
 	r.Target = located["target"]
 	if r.IsMeasured() { // the checksum changes if the file spells out a secret

@@ -152,23 +152,24 @@ func (a *Answer) conclude(rate Rate, last Try) {
 	}
 }
 
-// HasServerOf reports whether a reproducer tests the very server on which another has shown its bug.
-func (t *Tester) HasServerOf(ctx context.Context, r, own Reproducer) bool {
-	tested := t.identify(ctx, r, t.Pin)
+// HasServerOf reports whether a reproducer tests the very server on which another has shown its bug. named says that the
+// user has chosen the server as another one, which decides if sunder cannot see all of it.
+func (t *Tester) HasServerOf(ctx context.Context, r, own Reproducer, named bool) bool {
+	tested, whole := t.identify(ctx, r, t.Pin)
 	if own.Starts() != nil { // it may have been changed since
-		return tested != "" && tested == own.Rate.Server
+		return tested != "" && tested == own.Rate.Server && (whole || !named)
 	}
 	if r.Starts() != nil {
 		return false
 	}
+	original, _ := t.identify(ctx, own, nil)
 	sameName := r.Target == own.Target && r.Flags["bug"] == own.Flags["bug"]
-	return sameName || tested != "" && tested == t.identify(ctx, own, nil)
+	return sameName || tested != "" && tested == original
 }
 
-// identify returns the fingerprint of a reproducer's server, or "".
-func (t *Tester) identify(ctx context.Context, r Reproducer, pin []string) string {
+func (t *Tester) identify(ctx context.Context, r Reproducer, pin []string) (sum string, whole bool) {
 	if t.Identify == nil {
-		return ""
+		return "", false
 	}
 	return t.Identify(ctx, slices.Concat(r.Settings().Args(), pin))
 }

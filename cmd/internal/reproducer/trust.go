@@ -1,6 +1,7 @@
 package reproducer
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -18,20 +19,21 @@ import (
 // Reproducers and runs are made to be passed on, so they are data. This file decides which of their settings could do
 // more than test a server that sunder supplies, and remembers those that this user has run.
 
-// confined are the targets that refuse the flags which would point a server outside its run.
-var confined = []string{"etcd", "consul"}
+// confined has the targets whose flags sunder knows, with those flags that can name a path or an address. etcd and Consul
+// refuse such flags. Any flag of another server may be one, whatever its value looks like.
+var confined = map[string][]string{
+	"etcd": nil, "consul": nil, "raft": placement, "paxos": placement, "bully": placement,
+}
 
-var (
-	// plainValue matches a truth value, a number, a size or a duration, which name no file, program or host.
-	plainValue = regexp.MustCompile(`^(|true|false|yes|no|on|off|-?(\d{1,9}(\.\d+)?(ns|us|µs|ms|s|m|h|[kKMG]i?B?)?)+)$`)
-	// plainWord matches the choice of an option, such as --consistency stale.
-	plainWord = regexp.MustCompile(`^[\w-]*$`)
-)
+var placement = []string{"client", "dir", "id", "peers"}
+
+// plainOption matches a choice, a number or a duration, as in --consistency stale.
+var plainOption = regexp.MustCompile(`^([\w-]*|\d*\.\d+[a-z]*)$`)
 
 // Unconfined returns the settings with which a run could start any program, reach a host, or write outside its
 // directory. Each has the form of a flag without its dashes, and its paths are absolute.
 func (f Flags) Unconfined() (all []string) {
-	isConfined := slices.Contains(confined, systemOf(f["target"]))
+	risky, isConfined := confined[systemName(f["target"])]
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		switch value := f[name]; {
 		case value == "":
@@ -44,22 +46,17 @@ func (f Flags) Unconfined() (all []string) {
 			all = append(all, name+"="+absolute(value))
 		case name == "image":
 			all = append(all, name+"="+value)
-		case name == "target-flag" && !isConfined:
+		case name == "target-flag":
 			for _, pair := range f.sortedParts(name) {
-				if _, given, _ := strings.Cut(pair, "="); !isPlain(given) {
+				if flag, _, _ := strings.Cut(pair, "="); !isConfined || slices.Contains(risky, strings.Trim(flag, `"`)) {
 					all = append(all, name+"="+pair)
 				}
 			}
-		case runflag.IsOption(name) && !isPlain(value) && !plainWord.MatchString(value):
+		case runflag.IsOption(name) && !plainOption.MatchString(value):
 			all = append(all, name+"="+value)
 		}
 	}
 	return all
-}
-
-// isPlain is false for an IP address, which would pass for several numbers in a row.
-func isPlain(value string) bool {
-	return plainValue.MatchString(value) && strings.Count(value, ".") <= 1
 }
 
 // absolute makes each path of a list absolute.
@@ -73,32 +70,48 @@ func absolute(list string) string {
 	return strings.Join(paths, ",")
 }
 
-// markOf returns the file that says that this user has made a run with just these unconfined settings.
-func markOf(unconfined []string) (string, error) {
-	settings, err := secret.Reveal(fmt.Sprintf("%q", unconfined)) // a secret URL names a host too
-	if err != nil {
-		return "", err
-	}
+// marks returns, for each unconfined setting, the file that says that this user has run it with the same server.
+func (f Flags) marks() map[string]string {
 	config, err := os.UserConfigDir()
-	sum := sha256.Sum256([]byte(settings))
-	return filepath.Join(config, "sunder", "trusted", fmt.Sprintf("%x", sum)), err
+	if err != nil {
+		return nil
+	}
+	server := f.without("target-flag").Unconfined()
+	marks := map[string]string{}
+	for _, setting := range f.Unconfined() {
+		// A secret URL names a host too. Without its variable, no run starts.
+		text, _ := secret.Reveal(fmt.Sprintf("%q %q %q", systemName(f["target"]), server, setting))
+		marks[setting] = filepath.Join(config, "sunder", "trusted", fmt.Sprintf("%x", sha256.Sum256([]byte(text))))
+	}
+	return marks
+}
+
+// systemName returns the name of a built-in target, and "" for a target file.
+func systemName(target string) string {
+	if targetset.IsFile(target) && !targetset.IsExample(target) {
+		return ""
+	}
+	return systemOf(cmp.Or(target, "raft"))
 }
 
 // Trust notes that the user has made a run with these flags, so that its reproducers need no permission. If that cannot
 // be stored, they only need the permission that [Flags.Unnamed] asks for.
 func (f Flags) Trust() {
-	unconfined := f.Unconfined()
-	if mark, err := markOf(unconfined); unconfined != nil && err == nil && os.MkdirAll(filepath.Dir(mark), 0o700) == nil {
-		_ = os.WriteFile(mark, nil, 0o600)
+	for _, mark := range f.marks() {
+		if os.MkdirAll(filepath.Dir(mark), 0o700) == nil {
+			_ = os.WriteFile(mark, nil, 0o600)
+		}
 	}
 }
 
-// Trusted returns the unconfined settings if the user has made a run with just these, and otherwise nothing.
-func (f Flags) Trusted() []string {
-	if mark, err := markOf(f.Unconfined()); err != nil || !exists(mark) {
-		return nil
+// Trusted returns the unconfined settings that the user has run with the same server.
+func (f Flags) Trusted() (all []string) {
+	for setting, mark := range f.marks() {
+		if exists(mark) {
+			all = append(all, setting)
+		}
 	}
-	return f.Unconfined()
+	return all
 }
 
 // Unnamed returns the unconfined settings that are neither trusted nor named. The paths in named may be relative.
@@ -107,7 +120,18 @@ func (f Flags) Unnamed(named []string) []string {
 	return slices.DeleteFunc(f.Unconfined(), func(setting string) bool {
 		return slices.ContainsFunc(named, func(given string) bool {
 			name, value, _ := strings.Cut(given, "=")
-			return slices.Contains(Flags{name: runflag.HideSecrets(name, value)}.Unconfined(), setting) || given == setting
+			isSame := name+"="+runflag.HideSecrets(name, value) == setting
+			return isSame || slices.Contains(Flags{name: value}.Unconfined(), setting)
 		})
 	})
+}
+
+// Named returns all flags, and each of their pairs, in the form that [Flags.Unnamed] takes.
+func (f Flags) Named() (all []string) {
+	for name := range f {
+		for _, part := range f.parts(name) {
+			all = append(all, name+"="+part)
+		}
+	}
+	return all
 }

@@ -33,8 +33,9 @@ type Tester struct {
 	Pin []string
 	// Check, if set, validates the arguments of a run, and returns [Reproducer].Needs.
 	Check func(args []string) (needs []string, err error)
-	// Identify, if set, returns a fingerprint of a run's server, or "" if sunder cannot see all of that.
-	Identify func(ctx context.Context, args []string) string
+	// Identify, if set, returns a fingerprint of a run's server, or "". Unless whole is set, that server may start code
+	// which the fingerprint does not cover, as a script can.
+	Identify func(ctx context.Context, args []string) (sum string, whole bool)
 	// Exact counts only the very signature of a finding, and not all that are [signature.Related].
 	Exact bool
 	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.

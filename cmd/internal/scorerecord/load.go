@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -41,15 +42,17 @@ func Read(sys record.System, path string) (Scores, error) {
 	return s, nil
 }
 
-// HasBegun reports whether the directory is that of a score, even if its file is lost. It then still has its runs.
+// HasBegun reports whether the directory is that of a score: it has at least the start of the file, or some runs.
 func (s Scores) HasBegun() bool {
-	stored, _ := score.Read(filepath.Join(s.Path, score.File)) // a newer one has its version
+	text, _ := os.ReadFile(filepath.Join(s.Path, score.File)) // there may be none
 	names, _ := record.Subdirs(s.Path)
-	return stored.Schema != 0 || len(stored.Runs) > 0 || slices.ContainsFunc(names, func(name string) bool {
-		dir := filepath.Join(s.Path, name)
-		return record.Exists(dir) || exists(filepath.Join(dir, history.TestFile)) || exists(filepath.Join(dir, reports.ResultsFile))
+	return startOfFile.Match(text) || slices.ContainsFunc(names, func(name string) bool {
+		has := func(file string) bool { return exists(filepath.Join(s.Path, name, file)) }
+		return has(reports.RecordFile) || has(history.TestFile) || has(reports.ResultsFile)
 	})
 }
+
+var startOfFile = regexp.MustCompile(`^\{\s*"schema": ?\d`)
 
 // Described reports whether the score's target, time limit and revision are known. They are lost with its file.
 func (s Scores) Described() bool { return s.Schema != 0 }

@@ -73,6 +73,7 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 type pairsValue struct{ pflag.Value }
 
 func (v pairsValue) Set(text string) error {
+	runflag.HideSecrets("target-flag", text) // an error quotes the text
 	if _, err := runflag.SplitPairs(text); err != nil {
 		return err
 	}

@@ -482,7 +482,7 @@ func BenchmarkSyncedWrites(b *testing.B) {
 }
 
 func TestSyncAndSyncfs(t *testing.T) {
-	for command, want := range map[string]string{"true": "", "sync": "new\n", "sync -f .": "new\n"} {
+	for command, want := range map[string]string{"true": "", "sync": "new\n", "sync -f .": "new\n", "sync -f /proc": ""} {
 		t.Run(command, func(t *testing.T) {
 			d, dir := mount(t)
 			thread := process.NewThread()

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 	"unsafe"
@@ -27,7 +29,10 @@ type (
 	notification struct {
 		id     uint64
 		thread uint32
-		_      [68]byte
+		_      uint32
+		number int32
+		_      [12]byte
+		args   [6]uint64
 	}
 	response struct {
 		id    uint64
@@ -38,8 +43,7 @@ type (
 )
 
 // ServeSyncs makes the disk serve sync and syncfs for the processes that the calling thread starts from now on. The
-// thread must be locked, and end with its goroutine. Any syncfs counts, because on a real machine the directories
-// around the data are usually on its file system.
+// thread must be locked, and end with its goroutine.
 func (d *Disk) ServeSyncs() error {
 	const numberAt, archAt = 0, 4 // in struct seccomp_data
 	const load, equals = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
@@ -88,10 +92,27 @@ func (d *Disk) serveSync(listener uintptr) bool {
 	var call notification
 	_, _, errno := unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&call)))
 	if errno == 0 {
-		answer := response{id: call.id, errno: -int32(d.syncAll(call.thread))}
+		answer := response{id: call.id}
+		if d.concerns(call) {
+			answer.errno = -int32(d.syncAll(call.thread))
+		}
 		_, _, _ = unix.Syscall(unix.SYS_IOCTL, listener, unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&answer)))
 	}
 	return true
+}
+
+// concerns reports whether a call syncs the disk. A syncfs of the root or of the directory around the data counts too,
+// because on a real machine those are usually on the data's file system.
+func (d *Disk) concerns(call notification) bool {
+	var synced unix.Stat_t
+	path := fmt.Sprintf("/proc/%d/fd/%d", call.thread, int32(call.args[0]))
+	if call.number == unix.SYS_SYNC || unix.Stat(path, &synced) != nil {
+		return true
+	}
+	return slices.ContainsFunc([]string{d.dir, filepath.Dir(d.dir), "/"}, func(dir string) bool {
+		var s unix.Stat_t
+		return unix.Stat(dir, &s) != nil || s.Dev == synced.Dev
+	})
 }
 
 // syncAll makes all files and names durable, for a thread that waits for that.

@@ -117,6 +117,9 @@ func (p *Pool) FinalReadsAt(member string) func(context.Context) error {
 	}
 }
 
+// MissedFinalCall reports whether a final call was given up.
+func (p *Pool) MissedFinalCall() bool { return p.missedFinal.Load() }
+
 // A finalWriter is a workload that can change the keys of each of its final reads.
 type finalWriter interface {
 	workload.Finalizer
@@ -231,6 +234,7 @@ func callAll(ctx, retrying context.Context, w *worker, calls []workload.Call) {
 	for _, call := range calls {
 		for !w.call(ctx, call) {
 			if !wait.Sleep(retrying, finalRetry) {
+				w.pool.missedFinal.Store(true)
 				return
 			}
 		}
@@ -254,6 +258,7 @@ func callAtAny(ctx, retrying context.Context, w *worker, calls []workload.Call) 
 		}
 		for !callVia(ctx, w, members[at], call) {
 			if !wait.Sleep(retrying, finalRetry) {
+				w.pool.missedFinal.Store(true)
 				return
 			}
 			at = (at + 1) % len(members)

@@ -43,6 +43,8 @@ type Pool struct {
 	// These count the calls by their outcome. Mismatch is a part of Fail.
 	OK, Fail, Info, Mismatch atomic.Int64
 
+	missedFinal atomic.Bool
+
 	groups   []*clientGroup
 	waiters  []*waiter
 	pacer    *pacer // may be nil

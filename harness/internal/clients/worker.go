@@ -249,6 +249,7 @@ func (w *worker) attempt(ctx context.Context, call workload.Call) *workload.Outc
 	case answer.Value != nil && !call.Lasting: // the answer of a watch is not the key's value
 		w.group.seen.Store(call.Key, answer.Value)
 	}
+	e.Value = secret.MaskProse(e.Value) // a wrong answer may be a message of the server
 	w.pool.Record.Log.Append(e)
 	w.last = &workload.Outcome{Call: call, Kind: e.Kind, Answer: answer, Err: err}
 	if h, ok := w.group.Workload.(workload.HolderReporter); ok {

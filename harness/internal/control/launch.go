@@ -135,7 +135,7 @@ func findSecrets(spec node.Spec) {
 		secret.FindInArguments(words)
 	}
 	for _, text := range spec.Files {
-		secret.Find(text)
+		secret.FindInFile(text)
 	}
 }
 

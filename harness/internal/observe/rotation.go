@@ -49,15 +49,16 @@ type rotation struct {
 
 // RotateLeadership records for each member whether it leads, commits a write and replicates it to all others within
 // patience. It begins with the current leader, because a new one might repair what that one has neglected, and ends at
-// the first failure. Each successor must also answer the reads that readsAt returns for it.
+// the first failure. Each successor must also answer the reads that readsAt returns for it. It reports
+// whether a turn has failed.
 func RotateLeadership(
 	ctx context.Context, record Recorder, cluster *control.Cluster, patience time.Duration,
 	readsAt func(member string) func(context.Context) error,
-) {
+) (failed bool) {
 	mover, ok := cluster.Target.(target.LeaderMover)
 	members := cluster.Members()
 	if !ok || len(members) < 2 {
-		return
+		return false
 	}
 	statuses, _ := cluster.Statuses(ctx, members) // the turns report a member that does not answer
 	first := max(slices.Index(members, LeaderAmong(statuses)), 0)
@@ -70,13 +71,14 @@ func RotateLeadership(
 		turn := r.turn(ctx, name, patience)
 		turn.CPUWait = cpuWait()
 		if ctx.Err() != nil {
-			return
+			return false
 		}
 		record.Observed(name, history.FLeadership, Encode(turn))
 		if turn.Why != "" {
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // LeaderAmong returns the node that leads the highest term, or "".
