@@ -13,20 +13,13 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
 // A shell runs the user's commands. They die with sunder, and Ctrl-C does not reach them, because an undo must finish.
 type shell struct {
-	dir    string
-	secret string // removed from all output
-}
-
-func (s shell) redact(text string) string {
-	if s.secret == "" {
-		return text
-	}
-	return strings.ReplaceAll(text, s.secret, "[secret]")
+	dir string
 }
 
 // maxLine limits a line of a command's output.
@@ -44,7 +37,7 @@ func (s shell) stream(ctx context.Context, args []string, line func(string)) err
 	}()
 	lines := bufio.NewScanner(output)
 	for lines.Buffer(nil, maxLine); lines.Scan(); {
-		line(s.redact(lines.Text()))
+		line(secret.Mask(lines.Text()))
 	}
 	output.Close()
 	if err := <-ended; !errors.Is(err, exec.ErrWaitDelay) { // a daemon that it has started keeps the output open

@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -167,7 +168,7 @@ func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[
 		}
 	}
 	if err != nil {
-		return nil, nil, errors.Join(o.tenant.redacted(err), f.Close())
+		return nil, nil, errors.Join(secret.MaskError(err), f.Close())
 	}
 	return f, facts, nil
 }
@@ -214,7 +215,7 @@ func (o *options) Describe(w io.Writer, t *harness.Test) error {
 	if len(used) == 0 {
 		text.WriteString("It would inject no faults.\n")
 	}
-	_, err := io.WriteString(w, text.String())
+	_, err := io.WriteString(w, secret.Mask(text.String()))
 	return err
 }
 

@@ -22,6 +22,7 @@ import (
 	"text/template"
 
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 )
@@ -197,7 +198,7 @@ func (f *File) names() []string { return node.Names(len(f.Nodes)) }
 
 func (f *File) dir() string { return filepath.Dir(f.path) }
 
-// command fills in the templates of a command for a node.
+// command fills in the templates of a command for a node, and registers the secrets among its arguments.
 func (f *File) command(texts []string, node string) (args []string, err error) {
 	for i, text := range texts {
 		var arg strings.Builder
@@ -211,6 +212,7 @@ func (f *File) command(texts []string, node string) (args []string, err error) {
 		}
 		args = append(args, arg.String())
 	}
+	secret.FindInArguments(args)
 	return args, nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
@@ -64,8 +65,9 @@ func newFleet(t *tenant) (*fleet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", t.file.path, err)
 	}
+	secret.Add(access.Secret) // a server, a proxy or a command may echo it
 	t.system.SetAccess(access)
-	t.shell = shell{dir: t.file.dir(), secret: access.Secret}
+	t.shell = shell{dir: t.file.dir()}
 	f := &fleet{file: t.file, tenant: t, warnings: io.Discard, stopWatchdog: func() {}, lost: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	for _, name := range t.file.names() {
@@ -149,7 +151,7 @@ func (f *fleet) identify(ctx context.Context, n *attachedNode) (target.Identity,
 	id, err := f.tenant.system.Identify(ctx, n)
 	switch {
 	case err != nil:
-		return id, fmt.Errorf("%s at %s: %w", n.name, n.Addr(""), f.tenant.redacted(err))
+		return id, fmt.Errorf("%s at %s: %w", n.name, n.Addr(""), secret.MaskError(err))
 	case n.id != "" && id.Member == n.id && id.Voters != len(f.nodes):
 		// Consul's cluster ID changes with its voters. The run must still renew its lock and delete its keys.
 	case id.Cluster != f.file.Cluster:
@@ -165,7 +167,7 @@ func (f *fleet) checkVoter(ctx context.Context, n *attachedNode) error {
 	id, err := f.tenant.system.Identify(ctx, n)
 	switch {
 	case err != nil:
-		return f.tenant.redacted(err)
+		return secret.MaskError(err)
 	case id.Voters != len(f.nodes):
 		return fmt.Errorf("%w: %s reports %d, but the file lists %d nodes", errVoters, n.name, id.Voters, len(f.nodes))
 	case id.Cluster != f.file.Cluster || id.Member != n.id:
@@ -181,7 +183,7 @@ func (f *fleet) atAny(
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	turn := 0
-	return f.tenant.redacted(wait.Retry(ctx, retryInterval, func(ctx context.Context) error {
+	return secret.MaskError(wait.Retry(ctx, retryInterval, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		n := nodes[turn%len(nodes)]

@@ -30,3 +30,12 @@ func (r refusal) errorf(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	return rewordedError{errors.Join(r, err), err.Error()}
 }
+
+// rewordedError wraps an error, and has another text.
+type rewordedError struct {
+	error
+	text string
+}
+
+func (r rewordedError) Error() string { return r.text }
+func (r rewordedError) Unwrap() error { return r.error }

@@ -14,6 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 	"github.com/sunder-dev/sunder/harness/node"
+	"github.com/sunder-dev/sunder/harness/secret"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/workloads"
 )
@@ -83,12 +84,12 @@ func (t *tenant) Ready(ctx context.Context, n node.Node) error {
 
 func (t *tenant) VersionOf(ctx context.Context, n node.Node) (string, error) {
 	version, err := t.system.VersionOf(ctx, n)
-	return version, t.redacted(err)
+	return version, secret.MaskError(err)
 }
 
 func (t *tenant) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := t.system.Status(ctx, n)
-	return s, t.redacted(err)
+	return s, secret.MaskError(err)
 }
 
 // shared are the capabilities that leave other users' data alone, and exclusive those that do not.
@@ -123,9 +124,9 @@ func (t *tenant) Operate(ctx context.Context, n node.Node, what capability.Name)
 		return fmt.Errorf("%s is not allowed: %w", what, target.ErrNotApplied) // nothing was sent
 	}
 	if what == capability.Defragment {
-		return t.redacted(n.(*attachedNode).defragment(ctx))
+		return secret.MaskError(n.(*attachedNode).defragment(ctx))
 	}
-	return t.redacted(t.system.Operate(ctx, n, what))
+	return secret.MaskError(t.system.Operate(ctx, n, what))
 }
 
 // Checkers implements [target.CheckerSelector].
@@ -148,26 +149,9 @@ func (t *tenant) Unchecked() []string {
 func (t *tenant) Dial(ctx context.Context, n node.Node) (target.Client, error) {
 	c, err := t.system.Dial(ctx, n)
 	if err != nil {
-		return nil, t.redacted(err)
+		return nil, secret.MaskError(err)
 	}
 	return &client{t, c.(store)}, nil
-}
-
-// rewordedError wraps an error, and has another text.
-type rewordedError struct {
-	error
-	text string
-}
-
-func (r rewordedError) Error() string { return r.text }
-func (r rewordedError) Unwrap() error { return r.error }
-
-// redacted hides the secret in an error, which a server or a proxy may have echoed.
-func (t *tenant) redacted(err error) error {
-	if err == nil || t.shell.secret == "" || !strings.Contains(err.Error(), t.shell.secret) {
-		return err
-	}
-	return rewordedError{err, t.shell.redact(err.Error())}
 }
 
 // store is a client of a [system].
@@ -204,12 +188,12 @@ func (c *client) wrote(err error) error {
 	if err != nil && !errors.Is(err, target.ErrNotApplied) {
 		c.tenant.lastIndeterminate.Store(new(time.Now()))
 	}
-	return c.tenant.redacted(err)
+	return secret.MaskError(err)
 }
 
 func (c *client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	value, at, err := c.store.Read(ctx, c.tenant.prefix+key)
-	return value, at, c.tenant.redacted(err)
+	return value, at, secret.MaskError(err)
 }
 
 func (c *client) Write(ctx context.Context, key, value string) (at history.Stamp, err error) {
@@ -235,7 +219,7 @@ func (c *client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history
 	for i := range read {
 		read[i].Key = strings.TrimPrefix(read[i].Key, c.tenant.prefix)
 	}
-	return read, at, c.tenant.redacted(err)
+	return read, at, secret.MaskError(err)
 }
 
 func (c *client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
