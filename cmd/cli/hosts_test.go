@@ -22,6 +22,16 @@ import (
 // labHosts are the network namespaces of [newLab], and their names for ssh.
 var labHosts = []string{"h1", "h2", "h3"}
 
+// labDomain ends the names in the file of [newLab], so that a test can search for them.
+const labDomain = ".lab.test"
+
+// requireAnonymous fails if a file below dir has the user, the name or the home directory of a host of the lab.
+func requireAnonymous(t *testing.T, dir, hostsFile string) {
+	t.Helper()
+	home := filepath.Join(filepath.Dir(hostsFile), "home")
+	require.Empty(t, clitest.Shell(t, "grep -rIoF -e root@ -e %s -e %s %s || test $? = 1", labDomain, home, dir))
+}
+
 // newLab creates three hosts on a bridge, each with an sshd and a firewall rule of its own. They share a home directory,
 // and print half a line at login. It returns a file for --hosts. The test must be [clitest.Isolated].
 func newLab(t testing.TB) (hostsFile string) {
@@ -56,7 +66,8 @@ func newLab(t testing.TB) (hostsFile string) {
 		require.NoError(t, server.Start())
 		t.Cleanup(func() { _ = server.Wait() }) // it was killed
 		awaitListener(t, addr+":22")
-		aliases, hosts = aliases+"Host "+h+"\n HostName "+addr+"\n", hosts+"  - host: "+h+"\n"
+		aliases += "Host " + h + " " + h + labDomain + "\n HostName " + addr + "\n"
+		hosts += "  - host: root@" + h + labDomain + "\n"
 	}
 	config := write("ssh.conf", "IdentityFile %[1]s/user\nIdentityAgent none\nUserKnownHostsFile %[1]s/known\n"+
 		"KexAlgorithms curve25519-sha256\nCiphers aes128-gcm@openssh.com\n%s", dir, aliases)

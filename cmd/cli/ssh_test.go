@@ -64,8 +64,9 @@ func TestSSH(t *testing.T) {
 		})
 	})
 	t.Run("etcd is valid", func(t *testing.T) {
-		_, stderr := live(t, child.Valid, slowFailovers.run(t, "--target etcd --hosts "+hosts, "kill leader", "isolate leader")...)
+		stdout, stderr := live(t, child.Valid, slowFailovers.run(t, "--target etcd --hosts "+hosts, "kill leader", "isolate leader")...)
 		require.Contains(t, stderr, "(fleet ssh)")
+		requireAnonymous(t, filepath.Dir(lastPage(stdout+stderr)), hosts)
 	})
 	t.Run("a speed is refused", func(t *testing.T) {
 		code, _, stderr := typed(t, "run", "-o", t.TempDir(), "--target", "etcd", "--hosts", hosts, "--speed", "2")

@@ -68,4 +68,5 @@ func loseControl(t *testing.T, hosts, victim string, signal syscall.Signal, r *r
 	code, stdout, stderr := typed(t, "check", dir)
 	require.Equal(t, child.Unknown, code, stdout+stderr)
 	require.NotRegexp(t, `linear +invalid`, stdout)
+	requireAnonymous(t, out, hosts)
 }

@@ -95,13 +95,13 @@ func (f *fleet) survey(ctx context.Context) (arch string, err error) {
 		}
 		switch {
 		case n.arch != f.nodes[0].arch:
-			return "", fmt.Errorf("%s and %s have different architectures", f.nodes[0].host, n.host)
+			return "", fmt.Errorf("%s and %s have different architectures", f.nodes[0].name, n.name)
 		case slices.ContainsFunc(f.nodes[:i], func(other *hostNode) bool { return other.address == n.address }):
 			return "", fmt.Errorf("two hosts have the address %s; each node needs its own", n.address)
 		case slices.ContainsFunc(own, isOwn),
 			slices.ContainsFunc(f.nodes, func(other *hostNode) bool { return other.controller == n.address }):
 			return "", fmt.Errorf("%s has the address %s, from which the controller connects; run sunder on another machine",
-				n.host, n.address)
+				n.name, n.address)
 		}
 	}
 	return f.nodes[0].arch, nil
@@ -236,7 +236,7 @@ func (f *fleet) verifyAddresses(ctx context.Context) error {
 			}
 		}
 		return fmt.Errorf("%s has had no packet from the address of another host, so a cut would miss the members' "+
-			"traffic; check the field address", n.host)
+			"traffic; check the field address", n.name)
 	})
 	f.verified = err == nil
 	return err

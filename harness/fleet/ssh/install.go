@@ -96,7 +96,7 @@ func (f *fleet) tryAgent(ctx context.Context, local string) error {
 	return f.each(func(n *hostNode) error {
 		said, err := n.run(ctx, script, nil)
 		if err == nil && said != "runs" {
-			err = fmt.Errorf("%w: %s says %q", errUnsuited, n.host, said)
+			err = fmt.Errorf("%w: %s says %q", errUnsuited, n.name, said)
 		}
 		return err
 	})

@@ -15,7 +15,7 @@ import (
 type hostNode struct {
 	fleet   *fleet
 	name    string
-	host    string // its destination for ssh
+	host    string // its destination for ssh, which no message has: errors reach the files of a run
 	address netip.Addr
 	port    uint16 // the first
 	facts

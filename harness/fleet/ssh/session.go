@@ -7,11 +7,14 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"net/url"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -23,7 +26,7 @@ import (
 
 // A session is one ssh command. It dies with the controller, and Ctrl-C does not reach it, so that the run can heal.
 type session struct {
-	host   string
+	node   *hostNode
 	cmd    *exec.Cmd
 	stderr foreign.Tail
 	thread process.Thread
@@ -37,7 +40,7 @@ func (n *hostNode) session(ctx context.Context, script string) *session {
 	args := slices.Concat(c.Command[1:], []string{
 		"-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "--", n.host, "exec sh -c " + foreign.Quote(script),
 	})
-	s := &session{host: n.host, cmd: exec.CommandContext(ctx, c.Command[0], args...)}
+	s := &session{node: n, cmd: exec.CommandContext(ctx, c.Command[0], args...)}
 	s.cmd.Dir, s.cmd.Stderr, s.cmd.WaitDelay = c.LocalDir, &s.stderr, time.Second
 	return s
 }
@@ -54,9 +57,20 @@ func (s *session) start() error {
 func (s *session) wait() error {
 	defer s.thread.Close()
 	if err := s.cmd.Wait(); err != nil && !errors.Is(err, exec.ErrWaitDelay) { // a shared connection outlives it
-		return fmt.Errorf("ssh %s: %w: %s", s.host, err, s.stderr.String())
+		return fmt.Errorf("ssh to %s: %w: %s", s.node.name, err, s.complaint())
 	}
 	return nil
+}
+
+// complaint returns what ssh has printed, with the node's name in place of its user and host.
+func (s *session) complaint() string {
+	host := s.node.host
+	if destination, err := url.Parse("ssh://" + strings.TrimPrefix(host, "ssh://")); err == nil {
+		host = destination.Hostname()
+	}
+	// ssh's configuration may give the host another name, and the user.
+	names := regexp.MustCompile(`[\w.-]+@[\w.-]+|(?i:\b` + regexp.QuoteMeta(host) + `\b)`)
+	return names.ReplaceAllLiteralString(s.stderr.String(), s.node.name)
 }
 
 // run runs a script, and returns the last line of its output. A login script may print others.
@@ -88,14 +102,14 @@ func (n *hostNode) ask(ctx context.Context) error {
 	_, _ = fmt.Sscan(said, &system, &machine, &user, &from, &port, &to) // the checks below cover missing fields
 	n.arch, n.root = map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[machine], user == "0"
 	if system != "Linux" || n.arch == "" {
-		return fmt.Errorf("%s must run Linux on amd64 or arm64, but says %.80q", n.host, said)
+		return fmt.Errorf("%s must run Linux on amd64 or arm64, but says %.80q", n.name, said)
 	}
 	n.controller, _ = netip.ParseAddr(from)
 	if !n.address.IsValid() {
 		n.address, _ = netip.ParseAddr(to)
 	}
 	if !n.address.Is4() || !n.address.IsGlobalUnicast() {
-		return fmt.Errorf("%s needs an IPv4 address that the others can reach, and has %s; set its field address", n.host,
+		return fmt.Errorf("%s needs an IPv4 address that the others can reach, and has %s; set its field address", n.name,
 			n.address)
 	}
 	return nil
@@ -170,7 +184,7 @@ func (n *hostNode) dial(ctx context.Context, r role) (*connection, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, s.kill)()
-	conn, err := nodeagent.Connect(n.host, pipe, input)
+	conn, err := nodeagent.Connect(n.name, pipe, input)
 	if err != nil {
 		return nil, errors.Join(err, input.Close(), s.wait())
 	}
@@ -194,7 +208,7 @@ func (c *connection) renew(ctx context.Context, lose func(error)) {
 		err := nodeagent.Do(renewing, c.conn, "Agent.Renew", nodeagent.None{})
 		cancel()
 		if err != nil && ctx.Err() == nil {
-			lose(fmt.Errorf("the agent no longer answers: %w %s", err, c.session.stderr.String()))
+			lose(fmt.Errorf("the agent no longer answers: %w %s", err, c.session.complaint()))
 			c.session.kill()
 			return
 		}
