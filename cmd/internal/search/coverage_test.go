@@ -88,6 +88,7 @@ func TestCoverageIsOfOneSearchAndTheLedgerOfAll(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(out, coverage.File))
 
 	require.NoError(t, os.WriteFile(filepath.Join(out, coverage.File), []byte("of go test"), 0o644))
-	finish(t, ofChange(out, "/kv.go"))
+	_, err = ofChange(out, "/kv.go").Run(t.Context())
+	require.ErrorIs(t, err, ErrDirectory)
 	require.Equal(t, "of go test", read(t, out, coverage.File))
 }
