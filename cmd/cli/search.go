@@ -118,26 +118,14 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 	if err != nil {
 		return result, cmdline.Usage(cmd, err)
 	}
-	source, err := f.inspect(s.Args, say)
+	s.Began = time.Now()
+	err = record.PrepareBy(ctx, s.Began.Add(s.BuildTime()), func(ctx context.Context) error { return f.pin(ctx, cmd, &s) })
 	if err != nil {
-		return result, err
-	}
-	if s.Pin, err = source.Pin(ctx, say); err != nil {
-		return result, err
-	}
-	if cmd.Flags().Changed("base") {
-		if s.Base, err = f.readBase(ctx, source, s.Args, say); err != nil {
-			return result, cmdline.Usage(cmd, fmt.Errorf("--base: %w", err))
-		}
-	}
-	if s.Tested, err = f.identify(ctx, &s, say); err != nil {
 		return result, err
 	}
 
 	s.Series = searchSeries(f.ofRuns)
-	opened := time.Now()
 	s.Nights = f.nights.open(cmd, f.app, s.Shards > 0)
-	s.Budget -= time.Since(opened).Truncate(time.Second) // the wait for another job
 	defer f.nights.close()
 	if f.nights.memory != nil {
 		s.Repeater = f.repeater(say, s.Target, slices.Concat(s.Args, s.Pin))
@@ -155,6 +143,25 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 		return result, usageUnlessInterrupted(cmd, err)
 	}
 	return result, nil
+}
+
+// pin takes the snapshots of a search's working tree and of its base, and identifies what it tests.
+func (f *searchFlags) pin(ctx context.Context, cmd *cobra.Command, s *search.Search) error {
+	say := cmd.ErrOrStderr()
+	source, err := f.inspect(s.Args, say)
+	if err != nil {
+		return err
+	}
+	if s.Pin, err = source.Pin(ctx, say); err != nil {
+		return err
+	}
+	if cmd.Flags().Changed("base") {
+		if s.Base, err = f.readBase(ctx, source, s.Args, say); err != nil {
+			return cmdline.Usage(cmd, fmt.Errorf("--base: %w", err))
+		}
+	}
+	s.Tested, err = f.identify(ctx, s, say)
+	return err
 }
 
 // notIdentifying are the flags that do not change what counts as a violation, and --target, which [app.tested] covers.
@@ -233,7 +240,11 @@ func (f *searchFlags) prepareRace(ctx context.Context, s search.Search, say io.W
 	if f.ofRuns.Changed("threshold") {
 		return nil, errors.New("it makes the server several times slower, which --threshold would measure")
 	}
-	if err := f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say); err != nil {
+
+	// The search can do without this build, so half of the remaining time stays for its runs.
+	left := s.Budget - time.Since(s.Began)
+	build := func(ctx context.Context) error { return f.prepare(ctx, slices.Concat(s.Args, s.Pin, race), say) }
+	if err := record.PrepareBy(ctx, time.Now().Add(left/2), build); err != nil {
 		return nil, err
 	}
 	return race, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,12 +54,17 @@ func (r Runner) Run(ctx context.Context, d *Dir, plan Plan) error {
 	p := &progress{Runner: r, dir: d, done: len(cases) - len(missing)}
 	p.publish() // a kill from here on leaves a result that is not green
 
-	if r.Ready != nil && len(missing) > 0 {
-		if err := r.Ready(ctx); err != nil {
+	if r.Ready != nil && slices.ContainsFunc(missing, r.hasTime) {
+		if err := PrepareBy(ctx, r.Deadline, r.Ready); err != nil {
 			return err
 		}
 	}
 	return p.runAll(ctx, cases, missing)
+}
+
+// hasTime reports whether a test case would end by the deadline.
+func (r Runner) hasTime(i int) bool {
+	return r.Deadline.IsZero() || r.AtLeast(i) <= time.Until(r.Deadline)
 }
 
 func (d *Dir) startOrResume(ctx context.Context, plan Plan) error {
@@ -124,7 +130,7 @@ func (p *progress) begin(ctx context.Context, i int, o reports.Outcome) State {
 		return Interrupted
 	case p.failure != nil:
 		return Aborted
-	case !p.Deadline.IsZero() && p.AtLeast(i) > time.Until(p.Deadline):
+	case !p.hasTime(i):
 		return Finished
 	}
 	return Running
@@ -136,7 +142,8 @@ func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 		a.Sought, a.ExampleHad = p.Seeks(i)
 	}
 	if p.Prepare != nil {
-		switch err := p.prepare(ctx, i); {
+		prepare := func(ctx context.Context) error { return p.Prepare(ctx, i) }
+		switch err := PrepareBy(ctx, p.Deadline, prepare); {
 		case ctx.Err() != nil:
 			return a, nil //nolint:nilerr // the test case stays not run
 		case err != nil:
@@ -152,16 +159,17 @@ func (p *progress) attempt(ctx context.Context, i int) (Attempt, error) {
 	return a, err
 }
 
-// prepare calls Prepare, which must end by the deadline.
-func (p *progress) prepare(ctx context.Context, i int) error {
-	if p.Deadline.IsZero() {
-		return p.Prepare(ctx, i)
+// PrepareBy calls a function that prepares runs, such as a build, and cancels it at the end of a job's time budget. A
+// zero deadline means no limit.
+func PrepareBy(ctx context.Context, deadline time.Time, prepare func(context.Context) error) error {
+	if deadline.IsZero() {
+		return prepare(ctx)
 	}
-	ctx, cancel := context.WithDeadline(ctx, p.Deadline)
+	limited, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	err := p.Prepare(ctx, i)
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("the time budget ended before its server was ready: %w", err)
+	err := prepare(limited)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return fmt.Errorf("the time budget ended before the server was ready: %w", err)
 	}
 	return err
 }

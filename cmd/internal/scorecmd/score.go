@@ -139,7 +139,7 @@ func (f *Flags) run(cmd *cobra.Command, parts []string) error {
 	}
 	defer func() { _ = unlock() }() // nothing is written after it
 
-	runner := scoring.Runner{System: f.System, Out: f.out, Limit: f.limit, Budget: f.budget, Search: f.search}
+	runner := scoring.Runner{System: f.System, Out: f.out, Limit: f.limit, Search: f.search}
 	s, err := f.begin(cmd, parts, runner.Planned(cells...), former)
 	if err != nil {
 		return cmp.Or(cmd.Context().Err(), cmdline.Usage(cmd, err))
@@ -168,8 +168,16 @@ func (f *Flags) listRunning(cmd *cobra.Command, former *score.Score) error {
 
 // makeRuns makes the runs that the score lacks.
 func (f *Flags) makeRuns(cmd *cobra.Command, runner scoring.Runner, cells []scoring.Cell, s scorerecord.Scores) error {
-	if err := f.prepare(cmd, cells, s); err != nil {
+	var deadline time.Time
+	if f.budget > 0 {
+		deadline = time.Now().Add(f.budget)
+	}
+	prepare := func(ctx context.Context) error { return f.prepare(ctx, cmd, cells, s) }
+	if err := record.PrepareBy(cmd.Context(), deadline, prepare); err != nil {
 		return err
+	}
+	if f.budget > 0 {
+		runner.Budget = max(time.Until(deadline), time.Nanosecond) // 0 would mean no limit
 	}
 
 	say := cmd.ErrOrStderr()
@@ -211,9 +219,9 @@ func (f *Flags) search(ctx context.Context, c scoring.Cell, out string, ended fu
 }
 
 // prepare records which servers the score tests, and builds those of the missing runs.
-func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s scorerecord.Scores) error {
+func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cells []scoring.Cell, s scorerecord.Scores) error {
 	for _, c := range onePerServer(cells) {
-		tested, err := f.Tested(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr())
+		tested, err := f.Tested(ctx, c.Args(f.limit), cmd.ErrOrStderr())
 		if err != nil {
 			return fmt.Errorf("--profile %q: %w", c.Profile, err)
 		}
@@ -226,7 +234,7 @@ func (f *Flags) prepare(cmd *cobra.Command, cells []scoring.Cell, s scorerecord.
 		return s.Has(c.Profile, c.Bug, c.Seed)
 	})
 	for _, c := range onePerServer(missing) {
-		if err := f.Prepare(cmd.Context(), c.Args(f.limit), cmd.ErrOrStderr()); err != nil {
+		if err := f.Prepare(ctx, c.Args(f.limit), cmd.ErrOrStderr()); err != nil {
 			return fmt.Errorf("--profile %q: %w", c.Profile, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
@@ -107,11 +108,16 @@ func (s *state) tryBase(ctx context.Context, trial baseTrial) task {
 	}
 }
 
+// prepareBase builds the base. A finding at the end of the budget needs the base too, so its time counts from now.
+func (s *state) prepareBase(ctx context.Context) error {
+	return record.PrepareBy(ctx, time.Now().Add(s.BuildTime()), s.Base.Prepare)
+}
+
 // askBase tries to show the first finding of a trial with the server of the base.
 func (s *state) askBase(ctx context.Context, trial baseTrial) (reproducer.Answer, error) {
 	run, seeded, err := s.openRun(trial.dir, trial.sought[0])
 	if err == nil {
-		err = errors.Join(s.Base.Prepare(ctx), os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755))
+		err = errors.Join(s.prepareBase(ctx), os.MkdirAll(filepath.Join(s.Out, baseDir), 0o755))
 	}
 	if err != nil {
 		return reproducer.Answer{Why: err.Error()}, nil //nolint:nilerr // the finding then stays, with this reason
@@ -179,7 +185,7 @@ func (s *state) compareRates(ctx context.Context) error {
 		s.say("trying the base %s with the seed of run %d, to compare how often it shows %s",
 			s.Base.Name, i+1, strings.Join(undecided, ", "))
 		if i == 0 {
-			if err := errors.Join(s.dir.Publish(), s.Base.Prepare(ctx)); err != nil {
+			if err := errors.Join(s.dir.Publish(), s.prepareBase(ctx)); err != nil {
 				return fmt.Errorf("compare tolerated findings with the base %s: %w", s.Base.Name, err)
 			}
 		}

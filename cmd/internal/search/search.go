@@ -50,17 +50,19 @@ type Search struct {
 	Flags func(options map[string]string) reproducer.Flags
 	// Shrinker makes the reproducers of findings. The search sets its Runner.
 	Shrinker reproducer.Shrinker
-	// Prepare, if set, builds the server before the budget begins. It may return arguments that replace --target to select
-	// a build with the race detector, for one run in raceOneIn or, with EarlyRace, for runs 2, 6, 10 and so on.
+	// Prepare, if set, builds the server. It may return arguments that replace --target to select a build with the race
+	// detector, for one run in raceOneIn or, with EarlyRace, for runs 2, 6, 10 and so on.
 	Prepare   func(context.Context) (raceArgs []string, err error)
 	EarlyRace bool
 
 	// Out is the directory of the search. Earlier, if set, is a ledger to continue from, besides the one in Out.
 	Out     string
 	Earlier *ledger.Ledger
-	// Budget is the time after which no run should end. The first run starts in any case.
+	// Budget is the time after which no run should end. It includes Prepare, after which the first run starts in any case.
 	Budget time.Duration
-	Seed   uint64
+	// Began is the start of the budget. The default is the call of [Search.Run].
+	Began time.Time
+	Seed  uint64
 	// Shard is the number of this search among Shards that run at once, from 1. Both are 0 if there is only one.
 	Shard, Shards int
 	// Jobs is the number of clusters that run at once. 0 means 1.
@@ -115,8 +117,6 @@ type state struct {
 	rand     *rand.Rand
 	sizes    sizes
 	raceArgs []string
-	// began is the start of the budget.
-	began time.Time
 	// earlierRuns counts the runs of earlier searches. begun and ended count those of this one, and lastKept is the
 	// highest number of an attempt whose directory it has kept.
 	earlierRuns, begun, ended, lastKept int
@@ -148,6 +148,9 @@ var ErrDirectory = errors.New("the search cannot begin")
 // Run searches until the budget is spent or ctx ends, and returns its result. Once it has begun, errors are part of
 // that result.
 func (s Search) Run(ctx context.Context) (reports.Suite, error) {
+	if s.Began.IsZero() {
+		s.Began = time.Now()
+	}
 	st, damage, err := s.open(ctx)
 	if err != nil {
 		return reports.Suite{}, fmt.Errorf("%w: %w", ErrDirectory, err)
@@ -160,16 +163,31 @@ func (s Search) Run(ctx context.Context) (reports.Suite, error) {
 	return st.dir.Finish(ctx, err, s.Show).Suite, nil
 }
 
-func (s *state) search(ctx context.Context) (err error) {
+// BuildTime returns the time that the search has for its builds: its budget. A budget below the load of one run asks
+// for just the first run, and cannot be kept. The builds then get as long as that run may take.
+func (s Search) BuildTime() time.Duration {
+	if s.Budget < s.TimeLimit {
+		return s.Longest
+	}
+	return s.Budget
+}
+
+func (s *state) search(ctx context.Context) error {
 	if s.Prepare != nil {
-		if s.raceArgs, err = s.Prepare(ctx); err != nil {
+		err := record.PrepareBy(ctx, s.Began.Add(s.BuildTime()), func(ctx context.Context) (err error) {
+			s.raceArgs, err = s.Prepare(ctx)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 	}
 
-	s.began = time.Now()
 	s.mostEpisodes = map[string]int{}
 	if s.Repeater != nil {
+		left := s.Budget - s.elapsed()
+		s.Repeater.Budget = min(s.Repeater.Budget, left)
+		s.Repeater.Grace = min(s.Repeater.Grace, left)
 		if err := s.Repeater.Run(ctx, s.dir); err != nil {
 			return err
 		}
@@ -184,7 +202,7 @@ func (s *state) search(ctx context.Context) (err error) {
 	return s.compareRates(ctx)
 }
 
-func (s *state) elapsed() time.Duration { return time.Since(s.began) }
+func (s *state) elapsed() time.Duration { return time.Since(s.Began) }
 
 // usualRun returns how long the next run will probably take.
 func (s *state) usualRun() time.Duration {

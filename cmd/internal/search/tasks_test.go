@@ -18,6 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -245,4 +246,30 @@ func TestAFailedWriteConcludesTheRunThatWaitsForTheBase(t *testing.T) {
 	require.Len(t, sys.Calls, 1, "the base is not tried")
 	require.Len(t, concluded, 1)
 	require.Equal(t, reports.Failed, concluded[0].End.Status)
+}
+
+func TestTheBudgetIncludesTheBuild(t *testing.T) {
+	for name, c := range map[string]struct {
+		budget, build time.Duration
+		ready         bool
+	}{
+		"a slow build":         {time.Hour, 50 * time.Minute, true},
+		"an endless build":     {time.Hour, 100 * time.Hour, false},
+		"a budget for one run": {time.Second, 30 * time.Second, true},
+		"and an endless build": {time.Second, 100 * time.Hour, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, _ := withJobs(t)
+				s.Budget = c.budget
+				s.Prepare = func(ctx context.Context) ([]string, error) {
+					wait.Sleep(ctx, c.build)
+					return nil, ctx.Err()
+				}
+				began := time.Now()
+				require.Equal(t, c.ready, finish(t, s).Worst() == reports.Passed)
+				require.LessOrEqual(t, time.Since(began), max(c.budget, s.Longest+2*s.TimeLimit))
+			})
+		})
+	}
 }
