@@ -110,6 +110,11 @@ case "$1 $2" in suite*) exit 2 ;; merge*/violated*) exit 1 ;; merge*/refused*) e
 	requireShard("fourth", 0, child.Valid, "suite")
 	requireShard("fourth", 1, child.Valid, "suite", "merge")
 
+	// The first shard never ends, and the last one stops waiting for it.
+	require.NoError(t, os.MkdirAll(filepath.Join(results, "nights", "lonely-0a", "began"), 0o755))
+	age("lonely-0a/began", 11*time.Hour+5*time.Minute)
+	requireShard("lonely", 1, child.Valid, "suite", "merge")
+
 	requireShard("refused", 0, child.Valid, "suite")
 	age("refused-0a", 30*24*time.Hour)
 	for _, job := range []string{"fifth", "sixth"} {

@@ -40,14 +40,16 @@ merge() {
 	esac
 }
 
-mkdir -p "$tonight/attempts"
+mkdir -p "$tonight/attempts" "$tonight/began" # the latter only keeps the time, also for a retried pod
 if [ ! -e "$tonight/ended-$shard" ]; then
 	run "$@" --shard "$shard+1/$SHARDS" --seed "$((0x$id))00" --out "$tonight/attempts/$POD_NAME"
 	touch "$tonight/ended-$shard"
 fi
 if [ "$shard" -lt $((SHARDS - 1)) ]; then exit 0; fi
+
+# The wait ends before the Job does, so the merge still runs. It reports a shard that is missing or unfinished.
 for other in $(seq 0 "$shard"); do
-	until [ -e "$tonight/ended-$other" ]; do sleep 1; done
+	until [ -e "$tonight/ended-$other" ] || [ -n "$(find "$tonight/began" -mmin +660)" ]; do sleep 1; done
 done
 
 # A Job that was deleted, or that ran out of time, has left its night unmerged. A violation there fails this night.
