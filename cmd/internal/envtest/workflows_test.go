@@ -163,7 +163,7 @@ func TestNightlySite(t *testing.T) {
 	r.values["inputs.suite"] = writeFile(t, "small.yaml", `about: four short runs
 flags: {profile: fixed, nodes: 1, time-limit: 300ms, rate: 100}
 runs:
-  - {nemesis: kill=1s/1h, seed: [1, 2, 3, 4]}
+  - {workload: register, nemesis: kill=1s/1h, seed: [1, 2, 3, 4]}
 `)
 	r.values["inputs.seed"] = "09"
 	for shard := 1; shard <= 4; shard++ {
@@ -389,7 +389,7 @@ func TestACancelledJobKeepsItsLastRun(t *testing.T) {
 
 			file := writeFile(t, "mine.yaml", `
 flags: {time-limit: 10m, rate: 300, nodes: 1, profile: fixed, bug: cas-unchecked}
-runs: [{fleet: local, nemesis: none, expect: "invalid:log"}]`)
+runs: [{fleet: local, workload: register, nemesis: none, expect: "invalid:log"}]`)
 			clitest.KillWhen(t, func() bool {
 				text, _ := os.ReadFile(r.path("night", "latest", history.File)) // it appears with the run
 				return bytes.Contains(text, []byte(`"f":"finding"`))
