@@ -3,8 +3,10 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -53,4 +56,40 @@ func TestASuiteNamesItsFindingsAndPrintsOnlyChanges(t *testing.T) {
 	require.Equal(t, child.Invalid, code)
 	code, _, _ = typed(t, "merge", "both", "shard", "other")
 	require.Equal(t, child.Invalid, code, "the tickets of one suite do not apply to another")
+}
+
+// A release whose entries had the defaults "register" and "mix" wrote the memory. The copy lacks its pages, and has
+// DIR for the suite's directory.
+func TestAMemoryFollowsTheNewNameOfATestCase(t *testing.T) {
+	skipWithoutPython(t)
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(nightsData, "renamed"))))
+	for _, name := range []string{"store.py", "store.yaml"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), storedBytes(t, nightsData, name), 0o644))
+	}
+	t.Chdir(dir)
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir()) // that release has noted no trusted settings
+	const former, current = "store.yaml/local/register/mix", "store.yaml/local/(default)/(default)"
+	stored := strings.ReplaceAll(string(storedBytes(t, "memory", "memory.json")), "DIR/", dir+"/")
+	require.Contains(t, stored, former)
+	require.NoError(t, os.WriteFile("memory/memory.json", []byte(stored), 0o644))
+
+	// Only the repeats meet the bug.
+	require.NoError(t, os.WriteFile("plan", []byte("ok "+strings.Repeat("phantom ", 50)), 0o644))
+	code, stdout, stderr := typed(t, "suite", "s.yaml", "-o", "night", "--memory", "memory", "--repeat-budget", "10s")
+	require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
+
+	finding := findingsOf(t, "night")["store"]
+	require.Equal(t, reports.StateOngoing, finding.State)
+
+	var remembered struct {
+		Findings []struct{ Sources []tracking.Source }
+		Nights   []struct{ Cases map[string]reports.Status }
+	}
+	require.NoError(t, json.Unmarshal(storedBytes(t, "memory", "memory.json"), &remembered))
+	require.Equal(t, map[string]reports.Status{current: reports.Failed}, remembered.Nights[0].Cases)
+	sources := remembered.Findings[0].Sources
+	require.Len(t, sources, 1)
+	require.Equal(t, current, sources[0].Class)
+	require.Positive(t, sources[0].RepeatHits)
 }
