@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"fmt"
 	"html"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -221,6 +223,41 @@ func TestNightlyScriptRemovesOnlyItsOldNights(t *testing.T) {
 	require.NoDirExists(t, old(3))
 	require.DirExists(t, old(4))
 	require.DirExists(t, notes)
+}
+
+func TestNightlyScriptSparesANightThatStillRuns(t *testing.T) {
+	clitest.NeedTools(t, "flock")
+	bin, dir := t.TempDir(), t.TempDir()
+	gate := filepath.Join(bin, "gate")
+	require.NoError(t, syscall.Mkfifo(gate, 0o600))
+	clitest.WriteProgram(t, filepath.Join(bin, "sunder"), []byte(`#!/bin/sh
+if [ "$2" = slow ]; then echo began; read -r _ <"$GATE"; code=1; fi
+echo "$2" >"$6/junit.xml" && exit "${code:-0}"`))
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	t.Setenv("GATE", gate)
+	opener, err := os.OpenFile(gate, os.O_RDWR, 0)
+	require.NoError(t, err)
+	defer opener.Close() // which ends the slow night if the test fails
+
+	slow := exec.CommandContext(t.Context(), nightlyScript, "slow", dir)
+	output, err := slow.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, slow.Start())
+	_, err = bufio.NewReader(output).ReadString('\n')
+	require.NoError(t, err)
+
+	// So many later nights make the slow one old enough for removal.
+	for day := 1; day <= 8; day++ {
+		require.NoError(t, os.Mkdir(filepath.Join(dir, "runs", fmt.Sprintf("night-2999010%dT000000-abcdef", day)), 0o755))
+	}
+	said, err := exec.CommandContext(t.Context(), nightlyScript, "quick", dir).CombinedOutput()
+	require.NoError(t, err, "%s", said)
+	require.Equal(t, "quick\n", string(storedBytes(t, dir, "latest", reports.JUnitFile)))
+
+	_, err = opener.WriteString("\n")
+	require.NoError(t, err)
+	require.EqualError(t, slow.Wait(), "exit status 1")
+	require.Equal(t, "slow\n", string(storedBytes(t, dir, "latest", reports.JUnitFile)))
 }
 
 func TestAJobThatCannotStartSaysSo(t *testing.T) {
