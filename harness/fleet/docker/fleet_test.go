@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/docker/docker/api/types/filters"
+	"github.com/docker/docker/api/types/network"
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
@@ -370,4 +371,15 @@ func TestARunOfAnotherMachineIsLeftAlone(t *testing.T) {
 	for _, bad := range []string{"", "place", "../../x", "/etc/passwd", "ABCDEFGH"} {
 		require.Contains(t, found{name: "r", place: here}.alive(bad), "is not the name of a run")
 	}
+}
+
+func TestTheNetworkIsInternal(t *testing.T) {
+	p := newPods(t, 1, nil)
+	if !p.engine.direct() || p.engine.podman {
+		t.Skip("this engine needs a network with a gateway")
+	}
+	made, err := p.engine.client.NetworkInspect(t.Context(), p.network, network.InspectOptions{})
+	require.NoError(t, err)
+	require.True(t, made.Internal)
+	p.launch() // the controller still reaches the node
 }
