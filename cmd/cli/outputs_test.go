@@ -58,14 +58,14 @@ func TestARunLeavesAUsersLatestAlone(t *testing.T) {
 func TestExportKeepsItsInput(t *testing.T) {
 	clitest.Parallel(t)
 	path := writeFile(t, history.File, staleJSONL)
-	links := t.TempDir()
+	before, links := storedBytes(t, path), t.TempDir()
 	require.NoError(t, os.Symlink(path, filepath.Join(links, "file")))
 	require.NoError(t, os.Symlink(filepath.Dir(path), filepath.Join(links, "latest")))
 	for _, c := range [][2]string{
 		{path, path}, {filepath.Dir(path), path}, {path, filepath.Join(links, "file")}, {filepath.Join(links, "latest"), path},
 	} {
 		requireExit(t, child.Usage, "export", c[0], "-o", c[1])
-		require.Equal(t, staleJSONL, string(storedBytes(t, path)))
+		require.Equal(t, before, storedBytes(t, path))
 	}
 	requireExit(t, child.Valid, "export", path, "-o", writeFile(t, "other.edn", "an earlier export"))
 }

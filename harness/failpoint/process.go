@@ -119,7 +119,8 @@ func (p *Process) serve(addr string) error {
 	}
 	defer dir.Close()
 	_ = os.Remove(addr) // a killed process may have left it
-	l, err := net.Listen("unix", fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(addr)))
+	path := fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), filepath.Base(addr))
+	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		return err
 	}

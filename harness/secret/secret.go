@@ -25,8 +25,8 @@ var (
 	// harmlessName matches a setting that is only about a secret, a key of a data model, and a file of Go code.
 	harmlessName = regexp.MustCompile(`(?i)(file|path|dir|ttl|timeout|mode|method|type|policy|\.go)$|^(max|min)[_.-]|` +
 		`(partition|sort|shard|primary|routing).?key$`)
-	// harmlessValue matches a truth value, a small number, a duration, a template, the name of a scheme, and the token that
-	// sunder gives to every cluster.
+	// harmlessValue matches a truth value, a small number, a duration, a template, the name of a scheme, and the token
+	// that sunder gives to every cluster.
 	harmlessValue = regexp.MustCompile(`^(?i:|true|false|on|off|yes|no|none|\d{1,3}|[\d.]+(ms|s|m|h)|.*\{\{.*|` +
 		`simple|basic|digest|jwt|m?tls|aes[\d-]*|chacha\d*|sunder)$`)
 	// login matches a user with a password, as in --user root:hunter2.

@@ -315,7 +315,9 @@ func TestBoundaries(t *testing.T) {
 	}
 	trusted := func(l *Ledger) { l.notes.Faults[0].Evidence = []byte(`{"trusts_answer": true}`) }
 	cutLater := func(at time.Duration) event {
-		return func(l *Ledger) { l.notes.Faults = append(l.notes.Faults, history.Fault{Index: 1, Began: at, Healed: at + s}) }
+		return func(l *Ledger) {
+			l.notes.Faults = append(l.notes.Faults, history.Fault{Index: 1, Began: at, Healed: at + s})
+		}
 	}
 	cases := map[*Rule][]boundary{
 		Restart: {

@@ -123,8 +123,8 @@ func (t *Tester) Repeat(
 // hasRateFor reports whether the tries that measured the rate had the fleet of a try, and no more faults than it.
 func (r Reproducer) hasRateFor(try Try) bool {
 	hasRandomFaults := r.Schedule == nil && r.Nemesis != "none"
-	lacksFaults := slices.ContainsFunc(try.narrowed, func(bug string) bool { return !slices.Contains(r.Rate.Avoided, bug) })
-	if hasRandomFaults && lacksFaults && r.Rate.Hits > 0 {
+	isNew := func(bug string) bool { return !slices.Contains(r.Rate.Avoided, bug) }
+	if hasRandomFaults && slices.ContainsFunc(try.narrowed, isNew) && r.Rate.Hits > 0 {
 		return false
 	}
 	return r.Rate.Fleet == "" || r.Rate.Fleet == try.fleet
@@ -152,8 +152,8 @@ func (a *Answer) conclude(rate Rate, last Try) {
 	}
 }
 
-// HasServerOf reports whether a reproducer tests the very server on which another has shown its bug. named says that the
-// user has chosen the server as another one, which decides if sunder cannot see all of it.
+// HasServerOf reports whether a reproducer tests the very server on which another has shown its bug. named says that
+// the user has chosen the server as another one, which decides if sunder cannot see all of it.
 func (t *Tester) HasServerOf(ctx context.Context, r, own Reproducer, named bool) bool {
 	tested, whole := t.identify(ctx, r, t.Pin)
 	if own.Starts() != nil { // it may have been changed since

@@ -19,8 +19,8 @@ import (
 // Reproducers and runs are made to be passed on, so they are data. This file decides which of their settings could do
 // more than test a server that sunder supplies, and remembers those that this user has run.
 
-// confined has the targets whose flags sunder knows, with those flags that can name a path or an address. etcd and Consul
-// refuse such flags. Any flag of another server may be one, whatever its value looks like.
+// confined has the targets whose flags sunder knows, with those flags that can name a path or an address. etcd and
+// Consul refuse such flags. Any flag of another server may be one, whatever its value looks like.
 var confined = map[string][]string{
 	"etcd": nil, "consul": nil, "raft": placement, "paxos": placement, "bully": placement,
 }
