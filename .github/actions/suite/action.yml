@@ -156,10 +156,6 @@ runs:
           ;;
         *) echo "::error::give either suite or search" && exit 254 ;;
         esac
-    - name: Restrict user namespaces again
-      if: always() && steps.namespaces.outputs.lifted == 'true'
-      shell: bash
-      run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=1
     - name: Complete a night that was cut short
       if: always() && steps.suite.outputs.name
       shell: bash
@@ -192,6 +188,10 @@ runs:
         name: ${{ steps.suite.outputs.name }}-memory
         path: ${{ steps.memory.outputs.dir }}
         retention-days: ${{ inputs.memory-retention-days }}
+    - name: Restrict user namespaces again
+      if: always() && steps.namespaces.outputs.lifted == 'true'
+      shell: bash
+      run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=1
     - name: Take the ledger of this search
       if: always() && inputs.search && inputs.memory != 'true' && steps.suite.outputs.name
       shell: bash

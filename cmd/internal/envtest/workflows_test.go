@@ -483,7 +483,7 @@ func TestSuiteAction(t *testing.T) {
 	action := readWorkflow(t, "actions/suite/action.yml")
 	suite := regexp.MustCompile("(?s)```yaml\n(about: .*?)```").FindSubmatch(storedBytes(t, root, "docs/etcd-consul/nightly.md"))
 	require.NotNil(t, suite)
-	withFindings := strings.Replace(string(suite[1]), "defaults:", "findings: findings.yaml\ndefaults:", 1) // a later step
+	withFindings := strings.Replace(string(suite[1]), "fleet:", "findings: findings.yaml\nfleet:", 1) // a later step
 	require.Equal(t, withFindings, string(storedBytes(t, root, "docs/examples/nightly/nightly.yaml")))
 	r := newHostedRunner(t)
 	require.NoError(t, os.Rename(r.path("bin/sunder"), r.path("bin/real")))
