@@ -22,7 +22,8 @@ func TestASuiteInContainersSurvivesFiveKills(t *testing.T) {
 	file := writeFile(t, "mine.yaml", `
 flags: {time-limit: 6s, nodes: 3, profile: fixed, rate: 300, min-rate: 5, hold: 800ms, rest: 800ms}
 runs:
-  - {fleet: docker, workload: register, nemesis: "partition,kill", seed: [1, 2], flags: {bug: cas-unchecked, fail-fast: true, time-limit: 3m}}
+  - {fleet: docker, workload: register, nemesis: "partition,kill", seed: [1, 2],
+     flags: {bug: cas-unchecked, fail-fast: true, time-limit: 3m}}
   - {fleet: docker, workload: register, nemesis: none, seed: [3, 4, 5]}
   - {fleet: docker, workload: register, nemesis: "partition,kill", seed: 6, flags: {time-limit: 15s}}`)
 	out := filepath.Join(t.TempDir(), "out")

@@ -64,7 +64,8 @@ func TestSSH(t *testing.T) {
 		})
 	})
 	t.Run("etcd is valid", func(t *testing.T) {
-		stdout, stderr := live(t, child.Valid, slowFailovers.run(t, "--target etcd --hosts "+hosts, "kill leader", "isolate leader")...)
+		args := slowFailovers.run(t, "--target etcd --hosts "+hosts, "kill leader", "isolate leader")
+		stdout, stderr := live(t, child.Valid, args...)
 		require.Contains(t, stderr, "(fleet ssh)")
 		requireAnonymous(t, filepath.Dir(lastPage(stdout+stderr)), hosts)
 	})

@@ -237,7 +237,8 @@ func TestAFaultNeedsItsCheck(t *testing.T) {
 	require.ErrorAs(t, inject(`do: ["true"], check: [sh, -c, "exit 255"]`), &exit)
 	require.Equal(t, 255, exit.ExitCode())
 	require.ErrorContains(t, inject(`do: [sh, -c, "echo denied $PASSWORD; false"], check: ["false"]`), "denied [secret]")
-	require.ErrorContains(t, inject(`do: [sh, -c, "echo $1; false", --api-token, tok-4711], check: ["false"]`), ": [secret]")
+	withToken := `do: [sh, -c, "echo $1; false", --api-token, tok-4711], check: ["false"]`
+	require.ErrorContains(t, inject(withToken), ": [secret]")
 }
 
 // The journal of a run that has died blocks the next run until it is healed, with the commands that the run had.

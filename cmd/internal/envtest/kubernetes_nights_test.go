@@ -69,7 +69,8 @@ func (k kubeNights) files(pattern string) []string {
 const buggySuite = `fleet: local
 flags: {profile: fixed, nodes: 3, rate: 200}
 runs:
-  - {name: buggy, target: raft, workload: register, nemesis: "partition:isolate@leader=1500ms/1s", flags: {bug: %s, time-limit: 5m}}
+  - {name: buggy, target: raft, workload: register, nemesis: "partition:isolate@leader=1500ms/1s",
+     flags: {bug: %s, time-limit: 5m}}
   - {name: correct, target: raft, workload: register, nemesis: "kill@one=1s/1s", flags: {time-limit: 6s}}
 `
 
