@@ -119,8 +119,8 @@ func (f *searchFlags) search(cmd *cobra.Command) (result reports.Suite, err erro
 		return result, cmdline.Usage(cmd, err)
 	}
 	s.Began = time.Now()
-	err = record.PrepareBy(ctx, s.Began.Add(s.BuildTime()), func(ctx context.Context) error { return f.pin(ctx, cmd, &s) })
-	if err != nil {
+	pin := func(ctx context.Context) error { return f.pin(ctx, cmd, &s) }
+	if err := record.PrepareBy(ctx, s.Began.Add(s.BuildTime()), pin); err != nil {
 		return result, err
 	}
 

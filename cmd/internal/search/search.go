@@ -58,7 +58,7 @@ type Search struct {
 	// Out is the directory of the search. Earlier, if set, is a ledger to continue from, besides the one in Out.
 	Out     string
 	Earlier *ledger.Ledger
-	// Budget is the time after which no run should end. It includes Prepare, after which the first run starts in any case.
+	// Budget is the time after which no run should end. It includes Prepare. The first run starts in any case.
 	Budget time.Duration
 	// Began is the start of the budget. The default is the call of [Search.Run].
 	Began time.Time
