@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/testcontainers/testcontainers-go/log"
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -35,6 +36,7 @@ import (
 func Main(c Catalogue) {
 	netns.Arrive()
 	gctune.Apply()
+	log.SetDefault(log.NewNoopLogger()) // testcontainers would report each container on the terminal
 	os.Exit(Execute(cmdline.UntilSignal(), c, os.Args[1:], os.Stdout, os.Stderr))
 }
 
