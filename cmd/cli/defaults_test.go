@@ -16,10 +16,10 @@ import (
 func TestDefaultsOfADirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(text string) { require.NoError(t, os.WriteFile(cmdline.DefaultsFile, []byte(text), 0o600)) }
-	write("# ours\nrun:\n  nodes: 3\n  profile: fixed\n  nemesis: none\n  time-limit: 3s\n  rate: 300\n  bug: [stale-read, lease-read]\nserve: {port: 1}\n")
+	write("# ours\nrun:\n  nodes: 3\n  fleet: local\n  profile: fixed\n  nemesis: none\n  time-limit: 3s\n  rate: 300\n  bug: [stale-read, lease-read]\nserve: {port: 1}\n")
 	code, stdout, stderr := typed(t, "run", "--rate", "400", "--seed", "1")
 	require.NotEqual(t, child.Usage, code, stderr)
-	require.Contains(t, stdout, "repeat: sunder run --bug stale-read,lease-read --nemesis none --nodes 3 --profile fixed --rate 400 --time-limit 3s --seed 1\n")
+	require.Contains(t, stdout, "repeat: sunder run --bug stale-read,lease-read --fleet local --nemesis none --nodes 3 --profile fixed --rate 400 --time-limit 3s --seed 1\n")
 	require.Contains(t, stdout, "raft/register/none seed 1")
 
 	t.Setenv(child.OwnFlagsEnv, "1")

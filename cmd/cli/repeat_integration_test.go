@@ -28,7 +28,8 @@ func measuredFile(t *testing.T, text string) string {
 	path := writeFile(t, reproducer.File, text)
 	r, err := reproducer.Read(path)
 	require.NoError(t, err)
-	r.Rate.Fleet = "local"
+	r.Fleet = "local"
+	r.Rate.Fleet = r.Fleet
 	require.NoError(t, r.WithRate(r.Rate).Write(path))
 	return path
 }

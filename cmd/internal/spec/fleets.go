@@ -118,6 +118,10 @@ func (s *Spec) capableFleets(target Target, demands []harness.Demand) (fit []str
 	case err != nil:
 		why = cmp.Or(why, err.Error()+"; this is the first fleet that fits")
 	}
+	onLoopback := func(name string) bool { return !slices.Contains(s.Parts.Fleets[name].Can, capability.NodeAddress) }
+	if i := slices.IndexFunc(fit, onLoopback); s.Manual && i > 0 {
+		return slices.Concat(fit[i:i+1], fit[:i], fit[i+1:]), "your own programs can reach its nodes", nil
+	}
 	return fit, cmp.Or(why, "the most capable fleet that needs no further privilege"), nil
 }
 
