@@ -11,9 +11,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Gaps lists what the verdict does not cover: the kinds of fault and the workloads that the run left out, the operations
-// that never succeeded, the checks that did not apply, and what the target or the length of the run ruled out.
-// [history.Notes.Omissions] says why planned faults were left out.
+// Gaps lists what the verdict does not cover: the kinds of fault and the workloads that the run left out, the
+// operations that never succeeded, the checks that did not apply, and what the target or the length of the run ruled
+// out. [history.Notes.Omissions] says why planned faults were left out.
 func (r Run) Gaps() (gaps []string) {
 	if faults := r.omittedFaults(); faults != nil {
 		gaps = append(gaps, "faults: "+strings.Join(faults, ", "))
