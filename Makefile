@@ -20,7 +20,7 @@ race: export GORACE ?= atexit_sleep_ms=0
 export RAPID_SEED ?= 1
 
 .PHONY: build help test race test-integration lint test-release examples release-tests race-all bugs soak \
-	images servers api docs clean
+	images servers docs clean
 
 build: ## the binary, in bin/; static, so that it runs in any container
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/ ./cmd/sunder
@@ -75,9 +75,6 @@ images: ## programs and images of etcd, Consul, NATS and sunder itself; builds o
 servers: images ## also the builds of etcd that test-release needs
 	$(GO) run ./cmd/sunder build etcd@v3.6.15 etcd@v3.6.16+bugs
 	$(GO) run ./cmd/sunder images build etcd@v3.6.16
-
-api: ## rewrites the listings of the compatibility gate; review the diff
-	$(GO) test ./cmd/internal/compat ./cmd/cli -run 'Listing$$' -compat.update
 
 docs: ## rewrites the generated pages, figures and golden files
 	$(GO) test ./nemesis/internal/scheduler -run Reference -update

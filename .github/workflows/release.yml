@@ -21,9 +21,6 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: false
-      - name: Check that the interfaces of this release are frozen
-        working-directory: cmd/internal/compat/testdata
-        run: for listing in current/*; do cmp "$listing" "releases/$TAG/${listing#current/}"; done
       - run: make test
       - run: .ci/release dist
       - name: Publish

@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/stored"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
@@ -37,8 +38,7 @@ var scoreReaders = map[string]func(dir, out string) []string{
 }
 
 func TestAKilledScoreKeepsItsFalseAlarm(t *testing.T) {
-	killed, err := gate.Releases("killed-suite/attempt/*partition*") // a history with a violation, and no results
-	require.NoError(t, err)
+	killed := stored.Glob(t, "killed-suite/attempt/*partition*") // a history with a violation, and no results
 	for attempt, run := range map[string]string{"run": "run", "search-1": "search-1/run"} {
 		for name, flags := range scoreReaders {
 			t.Run(attempt+"/"+name, func(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/internal/compat"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/stored"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -34,10 +34,8 @@ import (
 // copy, since commands write into their input.
 func eachStored(t *testing.T, pattern string, test func(t *testing.T, path string)) {
 	t.Setenv("GITHUB_ACTIONS", "")
-	paths, err := gate.Releases(pattern)
-	require.NoError(t, err)
-	for _, path := range paths {
-		_, name, _ := strings.Cut(filepath.ToSlash(path), "/releases/")
+	for _, path := range stored.Glob(t, pattern) {
+		_, name, _ := strings.Cut(filepath.ToSlash(path), "/testdata/")
 		t.Run(name, func(t *testing.T) {
 			copied := filepath.Join(t.TempDir(), filepath.Base(path))
 			if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -58,11 +56,11 @@ func storedBytes(t *testing.T, path ...string) []byte {
 }
 
 // requireWhole fails if re-encoding the decoded value loses any part of the stored document.
-func requireWhole(t *testing.T, stored []byte, read any) {
+func requireWhole(t *testing.T, written []byte, read any) {
 	t.Helper()
 	rewritten, err := json.Marshal(read)
 	require.NoError(t, err)
-	lost, err := compat.Lost(stored, rewritten)
+	lost, err := stored.Lost(written, rewritten)
 	require.NoError(t, err)
 	require.Empty(t, lost, "%T drops or changes these fields", read)
 }
@@ -135,8 +133,8 @@ func TestStoredRunsOpenWhole(t *testing.T) {
 func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 	eachStored(t, "run/*", func(t *testing.T, dir string) {
 		document := storedBytes(t, dir, "results.json")
-		stored, want := parseResults(t, document)
-		exit := exitOfVerdict[stored.Verdict]
+		written, want := parseResults(t, document)
+		exit := exitOfVerdict[written.Verdict]
 
 		_, checked := parseResults(t, []byte(requireExit(t, exit, "check", dir, "--format", "json")))
 		require.Subset(t, checked, want)
@@ -150,7 +148,7 @@ func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 		_, reported := parseResults(t, storedBytes(t, dir, "results.json"))
 		require.Subset(t, reported, want)
 
-		if verdict, ok := want["linear"]; ok && stored.Summary.Workload == "register" {
+		if verdict, ok := want["linear"]; ok && written.Summary.Workload == "register" {
 			exported := filepath.Join(t.TempDir(), "history.edn")
 			requireExit(t, child.Valid, "export", dir, "-o", exported)
 			requireExit(t, exitOfVerdict[verdict], "check", exported)
@@ -165,16 +163,14 @@ func TestStoredRunsCanBeRepeated(t *testing.T) {
 		require.NoError(t, err)
 		args := strings.Fields(strings.ReplaceAll(summary.Command, "'", ""))[2:]
 		if i := slices.Index(args, "--target") + 1; filepath.Ext(args[i]) == ".yaml" {
-			paths, err := gate.Releases("*/" + args[i])
-			require.NoError(t, err)
+			paths := stored.Glob(t, "*/"+args[i])
 			args[i] = filepath.Join(t.TempDir(), args[i])
 			require.NoError(t, os.WriteFile(args[i], storedBytes(t, paths[0]), 0o644))
 			providePrograms(t, args[i])
 		}
 		for i, arg := range args {
 			if arg == "--server-config" || arg == "--accept" {
-				paths, err := gate.Releases("inputs/" + args[i+1])
-				require.NoError(t, err)
+				paths := stored.Glob(t, "inputs/"+args[i+1])
 				args[i+1] = paths[0]
 			}
 		}
@@ -350,7 +346,7 @@ func TestStoredRecords(t *testing.T) {
 	eachStored(t, "nightly", func(t *testing.T, dir string) {
 		t.Chdir(dir)
 		providePrograms(t, filepath.Join(dir, "crashing.yaml"))
-		stored, err := reports.ReadSuite("night")
+		written, err := reports.ReadSuite("night")
 		require.NoError(t, err)
 		require.NoError(t, os.Remove("night/suite.json"))
 		upgradeSuite(t, "nightly.yaml") // a suite resumes only with the same test cases
@@ -363,7 +359,7 @@ func TestStoredRecords(t *testing.T) {
 			require.Equal(t, child.Invalid, code, stdout+stderr)
 			s, err := reports.ReadSuite(out)
 			require.NoError(t, err)
-			require.Equal(t, stored.Outcomes, s.Outcomes, out)
+			require.Equal(t, written.Outcomes, s.Outcomes, out)
 			require.Equal(t, storedCrash, findingsOf(t, out)["crashing"].Signature)
 		}
 	})
@@ -516,3 +512,6 @@ func upgradeSuite(t *testing.T, path string) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(path, text, 0o644))
 }
+
+// storedPath returns the path of a file that 8b19a79 wrote, as a fixed input of commands.
+func storedPath(name string) string { return stored.Path("8b19a79/" + name) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/stored"
 )
 
 // The golden files have the wording of the summary, so that other tests can read results instead. The valid history has
@@ -54,7 +55,7 @@ func TestAValidSummaryFitsOneScreen(t *testing.T) {
 
 func TestASummarySaysWhatWasNotTested(t *testing.T) {
 	run := func(name string) string {
-		return filepath.Join(root, "cmd/internal/compat/testdata/releases/da992cf9/run", name)
+		return stored.Path("da992cf9/run/" + name)
 	}
 	require.Contains(t, requireExit(t, child.Valid, "check", run("etcd-wire")),
 		"             syncs of Raft's log, because the run has no simulated disks")

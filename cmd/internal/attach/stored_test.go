@@ -7,14 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/cmd/internal/stored"
 )
 
 // The journal that an earlier release left for the cluster c1 is found, and read whole.
 func TestStoredJournals(t *testing.T) {
-	dirs, err := compat.Gate{Root: "../../.."}.Releases("journals")
-	require.NoError(t, err)
-	for _, dir := range dirs {
+	for _, dir := range stored.Glob(t, "journals") {
 		t.Setenv("HOME", t.TempDir())
 		t.Setenv("XDG_CONFIG_HOME", "")
 		config, err := os.UserConfigDir()

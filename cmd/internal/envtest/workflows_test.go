@@ -432,7 +432,7 @@ func TestNightlyScoreParts(t *testing.T) {
 	join := findStep(t, readWorkflow(t, "workflows/nightly.yml").Jobs["scored"].Steps, "sunder score")
 	for _, dir := range []string{"scores", "scores/score-1"} {
 		r := newHostedRunner(t)
-		require.NoError(t, os.CopyFS(r.path(dir), os.DirFS(root+"/cmd/internal/compat/testdata/releases/8b19a79/scores")))
+		require.NoError(t, os.CopyFS(r.path(dir), os.DirFS(root+"/cmd/internal/stored/testdata/8b19a79/scores")))
 		require.NoError(t, os.WriteFile(r.path(dir, "score.html"), nil, 0o644))
 		require.Regexp(t, `stale-read +found in  1 of 1`, r.run(join))
 	}

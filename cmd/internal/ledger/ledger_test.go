@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/cmd/internal/compat"
+	"github.com/sunder-dev/sunder/cmd/internal/stored"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports"
@@ -60,11 +60,11 @@ func TestReadVersion1(t *testing.T) {
 	require.NoError(t, err)
 	path := filepath.Join(t.TempDir(), File)
 	require.NoError(t, reports.ReplaceFile(path, l.Encode))
-	stored, err := os.ReadFile(filepath.Join("testdata", "ledger-v1.json"))
+	before, err := os.ReadFile(filepath.Join("testdata", "ledger-v1.json"))
 	require.NoError(t, err)
 	written, err := os.ReadFile(path)
 	require.NoError(t, err)
-	lost, err := compat.Lost(stored, written)
+	lost, err := stored.Lost(before, written)
 	require.NoError(t, err)
 	require.Empty(t, lost)
 	require.Equal(t, []Archived{{"state/diverged", l.Findings["state/diverged"]}}, l.Archive)

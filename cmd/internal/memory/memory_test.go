@@ -576,7 +576,7 @@ func TestARepeatNeedsTheFaultsOfItsExample(t *testing.T) {
 
 // Release e9c5298d did not record what an example had, and its seed may give other faults today.
 func TestARepeatNeedsTheFaultsInAnOldExamplesHistory(t *testing.T) {
-	const stored = "../compat/testdata/releases/8b19a79/run/register-invalid"
+	const stored = "../stored/testdata/8b19a79/run/register-invalid"
 	n := newNightly(t)
 	found := n.night(bugA, bugA, bugA, bugA, bugA).Rows[0]
 	example := filepath.Join(n.path, evidenceOf(found.Sources[0].Example))

@@ -30,7 +30,7 @@ func TestRowsOfRelease0755a3eeContinue(t *testing.T) {
 		"returned":     {[]tracking.Ticket{old, fix}, []string{read}, []string{"ongoing " + read + " " + write, "ongoing " + crash}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			text, err := os.ReadFile(filepath.Join("../compat/testdata/releases/0755a3ee/memories", name+".json"))
+			text, err := os.ReadFile(filepath.Join("../stored/testdata/0755a3ee/memories", name+".json"))
 			require.NoError(t, err)
 			var before state
 			require.NoError(t, json.Unmarshal(text, &before))

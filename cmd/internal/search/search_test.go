@@ -474,7 +474,7 @@ func TestTheLedgerListsOnlyTheFindingsOfItsSearch(t *testing.T) {
 }
 
 func TestTheFindingsOfStoredLedgersSurvive(t *testing.T) {
-	paths, err := filepath.Glob("../compat/testdata/releases/*/search/shard-*/" + ledger.File)
+	paths, err := filepath.Glob("../stored/testdata/*/search/shard-*/" + ledger.File)
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(paths), 4)
 

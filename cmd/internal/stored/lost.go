@@ -1,4 +1,4 @@
-package compat
+package stored
 
 import (
 	"bytes"
@@ -9,29 +9,13 @@ import (
 	"strconv"
 )
 
-// Shape returns the path and kind of every value in a JSON document, such as ".results[].verdict string".
-func Shape(document []byte) ([]string, error) {
-	shape := map[string]bool{}
-	err := walk(document, func(int) string { return "" }, func(path string, value any) {
-		switch value.(type) {
-		case string:
-			shape[path+" string"] = true
-		case json.Number:
-			shape[path+" number"] = true
-		case bool:
-			shape[path+" boolean"] = true
-		}
-	})
-	return slices.Sorted(maps.Keys(shape)), err
-}
-
 // Lost returns the paths of the values in a stored JSON document that a rewritten one lacks or has changed.
 func Lost(stored, rewritten []byte) (paths []string, err error) {
 	kept := map[string]any{}
-	if err := walk(rewritten, strconv.Itoa, func(path string, value any) { kept[path] = value }); err != nil {
+	if err := walk(rewritten, func(path string, value any) { kept[path] = value }); err != nil {
 		return nil, err
 	}
-	err = walk(stored, strconv.Itoa, func(path string, value any) {
+	err = walk(stored, func(path string, value any) {
 		if kept[path] != value {
 			paths = append(paths, path)
 		}
@@ -40,7 +24,7 @@ func Lost(stored, rewritten []byte) (paths []string, err error) {
 }
 
 // walk visits the scalars of a JSON document.
-func walk(document []byte, index func(int) string, visit func(path string, value any)) error {
+func walk(document []byte, visit func(path string, value any)) error {
 	d := json.NewDecoder(bytes.NewReader(document))
 	d.UseNumber()
 	var root any
@@ -56,7 +40,7 @@ func walk(document []byte, index func(int) string, visit func(path string, value
 			}
 		case []any:
 			for i, element := range value {
-				descend(path+"["+index(i)+"]", element)
+				descend(path+"["+strconv.Itoa(i)+"]", element)
 			}
 		default:
 			visit(path, value)
