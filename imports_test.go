@@ -17,7 +17,6 @@ func TestImports(t *testing.T) {
 	)
 	// The first rule that matches a package applies.
 	rules := []struct{ packages, mayImport, why string }{
-		{`harness/(ddmin|suite)`, `.*`, "deprecated packages forward to their new homes"},
 		{`harness/history.*`, data + `|harness/internal/(limits|traceback)`, "a history is read without a cluster"},
 		{`harness.*`, `harness.*`, "the engine knows no particular fault, target or verdict"},
 		{`checkers.*`, data + `|checkers.*`, "checkers see only the history"},

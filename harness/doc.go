@@ -9,8 +9,6 @@
 //   - [Interactive] lets a program or a person inject faults meanwhile.
 //   - [LiveChecker] judges the history while it grows.
 //
-// Nearly all others are deprecated aliases of names in the packages below.
-//
 // # The packages below this one
 //
 // Each of these describes what is required of an implementation, and lists its optional interfaces:

@@ -1,7 +1,6 @@
 package harness_test
 
 import (
-	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -27,32 +26,6 @@ func TestTargetCommentNamesEveryClientInterface(t *testing.T) {
 	words, _ := readPackage(t, "target")
 	_, interfaces := readPackage(t, "../workloads")
 	require.Empty(t, lists.Without(interfaces, words...), "target/doc.go lacks these interfaces")
-}
-
-// Editors and pkg.go.dev set a name aside only if it is marked, and the linter then keeps it out of the project.
-func TestEveryAliasIsDeprecated(t *testing.T) {
-	for _, name := range []string{"aliases.go", "../checkers/aliases.go"} {
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
-		require.NoError(t, err)
-		comments := map[string]string{}
-		var ofGroup *ast.CommentGroup
-		for n := range ast.Preorder(file) {
-			switch n := n.(type) {
-			case *ast.GenDecl:
-				ofGroup = n.Doc
-			case *ast.FuncDecl:
-				comments[n.Name.Name] = n.Doc.Text()
-			case *ast.TypeSpec:
-				comments[n.Name.Name] = cmp.Or(n.Doc, ofGroup).Text()
-			case *ast.ValueSpec:
-				comments[n.Names[0].Name] = cmp.Or(n.Doc, ofGroup).Text()
-			}
-		}
-		require.Greater(t, len(comments), 100)
-		for alias, comment := range comments {
-			require.Regexp(t, `(?m)^Deprecated: Use \[[\w.]+\]\.$`, comment, alias)
-		}
-	}
 }
 
 // readPackage returns the words of a package's comment, and the names of its exported interfaces.

@@ -20,7 +20,7 @@ var ErrNotRunning = streams.ErrNotRunning
 
 // Injected is the result of injecting a fault; see [Interactive.Inject].
 type Injected struct {
-	Standing // a [fault.Active], under the field name that was released
+	fault.Active
 	// Unseen says why the fault is unconfirmed, or is nil if it is confirmed. It may be in effect either way.
 	Unseen error
 	// Acknowledged says that the fault is a request whose effect has not been observed.

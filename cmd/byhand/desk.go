@@ -204,7 +204,7 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", strings.Join(words, " "), err)
 	}
-	fmt.Fprintf(w, "fault %v\n", faultOf(asked.Standing))
+	fmt.Fprintf(w, "fault %v\n", faultOf(asked.Active))
 	if asked.Unseen != nil {
 		fmt.Fprintf(w, "  its effect was not confirmed: %v\n", asked.Unseen)
 	}

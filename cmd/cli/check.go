@@ -95,7 +95,7 @@ The report directory of one of etcd's robustness tests is read as well.`,
 		"initial value of registers and counters, or the total of a bank, as JSON (default null)")
 	flags.StringVar(&workload, "workload", "", "check only this workload of a run that has several")
 	flags.Var(&from, "input", "format of the history: "+input.FormatNames())
-	checkFormat{&format, &from}.add(cmd.Flags())
+	format.Add(flags)
 	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "print all checkers, evidence and timings")
 	check.Add(cmd.Flags())
 	return cmd

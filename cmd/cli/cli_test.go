@@ -127,8 +127,6 @@ func TestBadUsage(t *testing.T) {
 		"build":            {[]string{"images", "build", "cassandra"}, `unknown target "cassandra"`},
 		"installed":        {[]string{"images", "build", "zookeeper"}, "zookeeper uses a program that is installed on this machine: there is nothing to build"},
 		"build what":       {[]string{"images", "build"}, "the form is 'sunder images build TARGET[@VERSION]...'"},
-		"agent":            {[]string{"agent", "--listen", "here"}, "--listen: "},
-		"agent token":      {[]string{"agent", "--listen", "127.0.0.1:1"}, "an agent needs a token"},
 		"no history":       {[]string{"check", dir + "/nothing"}, "no such file"},
 		"no run":           {[]string{"check", t.TempDir()}, "is not a run directory"},
 		"bad history":      {[]string{"check", bad}, bad + `:1: not a history event: field "process" is missing`},

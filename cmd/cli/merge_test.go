@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -97,11 +96,6 @@ func TestMergeRefusesToWriteIntoAPart(t *testing.T) {
 	code, _, stderr := typed(t, "merge", out, part, "--memory", memory)
 	require.Equal(t, child.Usage, code)
 	require.Contains(t, stderr, "must not contain each other")
-
-	parts, err := suite.ReadParts([]string{part})
-	require.NoError(t, err)
-	_, err = suite.Merge(out, parts)
-	require.ErrorContains(t, err, "must not contain each other")
 	require.NoDirExists(t, out)
 	require.Contains(t, string(storedBytes(t, memory, reports.IndexFile)), "must not contain each other")
 }

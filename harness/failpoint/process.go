@@ -40,8 +40,6 @@ type Point struct {
 	Syncs bool `json:"syncs,omitempty"`
 	// Own says that the place is in the server's own module or in another local one, and not in a library.
 	Own bool `json:"own,omitempty"`
-	// Traced is the [Trap].Inside of the last trace that saw a goroutine pass it.
-	Traced string `json:"traced,omitempty"`
 }
 
 func (p Point) oldestName() string {
@@ -60,9 +58,6 @@ type Trap struct {
 	// name cannot select them.
 	Inside    string        `json:"inside,omitempty"`
 	InsideFor time.Duration `json:"inside_for_ns,omitempty"`
-	// Trace is how long the process notes in [Point].Traced which failpoints, armed or not, such goroutines pass. The
-	// trace outlasts the trap, but ends when another one begins.
-	Trace time.Duration `json:"trace_ns,omitempty"`
 	// Blocks has a bit for each block of Program, as in [Profile], the lowest bit of a byte first. The trap also catches
 	// at those that are set, and reports the block's number in place of a name.
 	Program string `json:"program,omitempty"`
@@ -78,8 +73,7 @@ type Trap struct {
 // Process has the failpoints of a process, and serves them to a [Client].
 type Process struct {
 	started time.Time
-	armed   atomic.Bool                 // there are traps; without any, a failpoint takes no lock
-	tracing atomic.Pointer[stackFilter] // nil without a trace
+	armed   atomic.Bool // there are traps; without any, a failpoint takes no lock
 
 	mu    sync.Mutex
 	sites []*Site
@@ -132,7 +126,6 @@ type Site struct {
 	process *Process
 	point   Point
 	passed  atomic.Uint64
-	traced  atomic.Pointer[stackFilter]
 }
 
 // Add adds a failpoint.
@@ -147,9 +140,6 @@ func (p *Process) Add(point Point) *Site {
 // Reach is what the code calls at the failpoint. It reports whether the code is to return an error.
 func (s *Site) Reach() (fail bool) {
 	s.passed.Add(1)
-	if f := s.process.tracing.Load(); f != nil && s.traced.Load() != f && f.matchesCaller() {
-		s.traced.Store(f)
-	}
 	if !s.process.armed.Load() {
 		return false
 	}
@@ -215,10 +205,6 @@ func (p *Process) set(trap Trap) *setTrap {
 	defer p.mu.Unlock()
 	t := &setTrap{Trap: trap, since: time.Now(), caught: make(chan string, 1), told: make(chan struct{})}
 	t.filter = &stackFilter{inside: trap.Inside}
-	if trap.Trace > 0 {
-		p.tracing.Store(t.filter)
-		time.AfterFunc(trap.Trace, func() { p.tracing.CompareAndSwap(t.filter, nil) })
-	}
 	if p.armBlocks != nil {
 		p.armBlocks(t)
 	}
@@ -241,7 +227,7 @@ func (p *Process) take(matches func(*setTrap) bool) *setTrap {
 	return t
 }
 
-// points returns all failpoints. Seeds choose from this list, so its order is that of earlier releases.
+// points returns all failpoints. Seeds choose from this list, so its order must not change.
 func (p *Process) points() []Point {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -250,9 +236,6 @@ func (p *Process) points() []Point {
 	for i, s := range p.sites {
 		points[i] = s.point
 		points[i].Rate = float64(s.passed.Load()) / age
-		if f := s.traced.Load(); f != nil {
-			points[i].Traced = f.inside
-		}
 	}
 	slices.SortFunc(points, func(a, b Point) int { return strings.Compare(a.oldestName(), b.oldestName()) })
 	return points

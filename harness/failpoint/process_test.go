@@ -47,20 +47,6 @@ func TestTrapPrefersACaller(t *testing.T) {
 	})
 }
 
-func TestTraceNamesTheFailpointsOfACaller(t *testing.T) {
-	p := &Process{}
-	inside, outside := p.Add(Point{Name: "inside"}), p.Add(Point{Name: "outside"})
-	const words = "compact|applyentry"
-	trap := p.set(Trap{Inside: words, Trace: time.Hour})
-	p.take(func(other *setTrap) bool { return other == trap }) // the trace outlasts its trap
-
-	reachInApplyEntry(inside)
-	outside.Reach()
-	points := p.points()
-	require.Equal(t, words, points[0].Traced)
-	require.Empty(t, points[1].Traced)
-}
-
 func TestPassesAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := Serve()

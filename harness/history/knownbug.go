@@ -64,10 +64,6 @@ type KnownBug struct {
 	Trigger string `json:"-"`
 	// NeverTriggered says that workloads avoid the trigger even in a run that fails on known bugs.
 	NeverTriggered bool `json:"-"`
-	// Planted names a planted bug that has the same signature.
-	//
-	// Deprecated: It has no effect. A planted bug must be found under the tolerance that every run has.
-	Planted string `json:"-"`
 
 	// FixedIn is the first release of the run's series that has a fix; empty if there is none.
 	FixedIn string `json:"fixed_in,omitempty"`

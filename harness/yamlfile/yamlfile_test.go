@@ -28,7 +28,9 @@ func TestOrdinaryFilesAreRead(t *testing.T) {
 		"a long and flat list":     {text: strings.Repeat("- [a]\n", 2*limits.YAMLDepth)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := Check("f.yaml", []byte(c.text))
+			_, err := Parse("f.yaml", []byte(c.text))
+			require.NoError(t, err)
+			got, err := normalize([]byte(c.text))
 			require.NoError(t, err)
 			require.Equal(t, cmp.Or(c.want, c.text), string(got))
 		})
@@ -64,7 +66,7 @@ var refused = map[string]struct{ text, says string }{
 func TestRefusals(t *testing.T) {
 	for name, c := range refused {
 		t.Run(name, func(t *testing.T) {
-			_, err := Check("f.yaml", []byte(c.text))
+			_, err := Parse("f.yaml", []byte(c.text))
 			require.ErrorContains(t, err, c.says)
 			require.Less(t, len(err.Error()), 2000)
 		})

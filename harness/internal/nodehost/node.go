@@ -234,7 +234,6 @@ func (n *Node) LiveStacks(ctx context.Context) ([]byte, error) { return n.failpo
 func (n *Node) SetTrap(ctx context.Context, t failpoint.Trap) (wait func() (string, error), err error) {
 	by := time.Duration(max(n.config.Speed, 1))
 	t.InsideFor *= by
-	t.Trace *= by
 	t.Stall *= by
 	t.After = maps.Clone(t.After)
 	for name := range t.After {
