@@ -13,7 +13,7 @@ import (
 func TestImports(t *testing.T) {
 	const (
 		module = "github.com/sunder-dev/sunder/"
-		data   = `harness/(history.*|foreign|prose|secret|signature|wait|waypoint)`
+		data   = `harness/(history.*|foreign|prose|secret|wait)`
 	)
 	// The first rule that matches a package applies.
 	rules := []struct{ packages, mayImport, why string }{
@@ -23,7 +23,7 @@ func TestImports(t *testing.T) {
 		{`reports.*`, data + `|checkers.*|reports.*`, "reports see only the history and the results"},
 		{`nemesis.*`, `harness.*|nemesis.*`, "faults work with any target"},
 		{`workloads.*`, `harness.*|workloads.*`, "workloads work with any target"},
-		{`targets/raft/core`, ``, "the core is pure"},
+		{`targets/raft/internal/core`, ``, "the core is pure"},
 		{`targets/.*`, `harness.*|targets/.*|workloads|checkers/(ddmin|serial|precondition)`, "a target does not judge itself"},
 	}
 	matches := func(pattern, path string) bool { return regexp.MustCompile("^(" + pattern + ")$").MatchString(path) }

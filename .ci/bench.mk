@@ -11,7 +11,7 @@ bench-process: ## sunder check end to end, against references; BASELINE=path to 
 		-check.baseline '$(abspath $(BASELINE))'
 
 bench-check: bench-process ## bench-process, the linearizability engines against porcupine, and the history codec
-	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/register
+	$(GO) test -run '^$$' -bench . -benchtime 3x -timeout 60m ./checkers/internal/register
 	$(GO) test -run '^$$' -bench Leader ./checkers/coordination
 	$(GO) test -run '^$$' -bench 'Decode|Encode|Memory' ./harness/history
 
@@ -22,7 +22,7 @@ benchmarks: ## measures what the manual quotes, into docs/benchmarks.txt; needs 
 	mkdir -p runs
 	$(GO) test -run '^$$' -bench 'Check/tenth/^(many-keys|50-clients|list-append|revisions|trees)$$' -benchtime 1x \
 		-timeout 30m ./cmd/internal/checkbench -check.rounds 1 >runs/benchmarks.txt
-	$(GO) test -run '^$$' -bench 'Check//c=(5|10)$$/n=1e[34]' -benchtime 1x ./checkers/register >>runs/benchmarks.txt
+	$(GO) test -run '^$$' -bench 'Check//c=(5|10)$$/n=1e[34]' -benchtime 1x ./checkers/internal/register >>runs/benchmarks.txt
 	$(MAKE) -s bench-fleets >>runs/benchmarks.txt
 	grep -E '^(cpu:|pkg:|Benchmark)' runs/benchmarks.txt >docs/benchmarks.txt
 

@@ -8,7 +8,7 @@ sim: ## the simulations of Raft, of suites and searches, and of nights, over man
 	$(GO) test -tags integration ./cmd/internal/memory -run TestSimulatedNights -sim.seeds 1000 -timeout 60m
 
 agree: ## the engines against brute force and against porcupine, over millions of histories; SEED=n varies them
-	$(GO) test ./checkers/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
+	$(GO) test ./checkers/internal/register -run Agrees -agree.small 2000000 -agree.medium 200000 -agree.seed $(or $(SEED),0) -v -timeout 60m
 
 settings: ## generated configurations, given to sunder and to each supported series of etcd and to Consul; SEED=n varies them
 	$(GO) test -tags integration ./targets/etcd -run AgreesWithEtcd -settings.all -settings.cases 500 -settings.seed $(or $(SEED),1) -timeout 60m
@@ -16,7 +16,7 @@ settings: ## generated configurations, given to sunder and to each supported ser
 
 mutations: ## each checker of a safety property against its oracle, over 100,000 histories; 15,000 planted violations
 	$(GO) test ./checkers/serial -run Mutations -serial.histories 100000 -timeout 60m
-	$(GO) test ./checkers/replay -run Mutations -replay.mutations 100000 -timeout 60m
+	$(GO) test ./checkers/internal/replay -run Mutations -replay.mutations 100000 -timeout 60m
 	$(GO) test -tags integration ./checkers/internal/planting -violations 10000 -seed $(or $(SEED),1) -v -timeout 60m
 	GOGC=1000 $(GO) test ./checkers -run Mutations -mutations 100000 -timeout 60m
 	GOGC=1000 $(GO) test ./checkers/consistency -run Mutations -mutations 100000 -set.histories 100000 -timeout 60m

@@ -5,14 +5,14 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/waypoint"
+	"github.com/sunder-dev/sunder/reports/internal/goals"
 )
 
 // Coverage counts how often a run reached each coverage goal.
-type Coverage []waypoint.Reach
+type Coverage []goals.Reach
 
 // CoverageOf returns the coverage of a recorded run, or nil if it had no faults.
-func CoverageOf(h *history.History) Coverage { return waypoint.Of(h) }
+func CoverageOf(h *history.History) Coverage { return goals.Of(h) }
 
 // Reached returns the names of the goals that were reached.
 func (c Coverage) Reached() (names []string) {
@@ -44,6 +44,9 @@ func (c Coverage) Unseen() (names []string) {
 	return names
 }
 
+// KnowsLeaders reports whether the run knew its leaders, so that the goals about leaders could be detected.
+func (c Coverage) KnowsLeaders() bool { return goals.KnowsLeaders(c) }
+
 // Seen returns the number of observable goals.
 func (c Coverage) Seen() int { return len(c) - len(c.Unseen()) }
 
@@ -72,7 +75,7 @@ func (c Coverage) Sentence() string {
 		return ""
 	}
 	text := fmt.Sprintf("%d of %d coverage goals were reached", len(c.Reached()), c.Seen())
-	if !waypoint.TellsLeaders(c) {
+	if !c.KnowsLeaders() {
 		text = "no member reported that it leads, so goals about leaders are not counted; " + text
 	}
 	return text + notReached(c.Missed())

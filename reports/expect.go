@@ -9,7 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
@@ -177,10 +177,10 @@ func (e Expectation) match(s Summary) string {
 func (e Expectation) firstNamed(s Summary, signatures []string) string {
 	kind, names, _ := strings.Cut(string(e), ":")
 	wanted := strings.Split(names, ",")
-	named := func(found string) bool { return signature.Listed(wanted, found) }
+	named := func(found string) bool { return history.SignatureListed(wanted, found) }
 	for _, found := range signatures {
 		isVariant := slices.ContainsFunc(wanted, func(w string) bool {
-			return strings.Contains(w, "/") && signature.IsVariant(found, w) || w == path.Dir(found)
+			return strings.Contains(w, "/") && history.IsVariant(found, w) || w == path.Dir(found)
 		})
 		if named(found) || slices.ContainsFunc(s.Formerly[found], named) || (kind == lacks && isVariant) {
 			return found

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // FormerSignatures returns [Summary].Formerly for some results.
@@ -35,7 +35,7 @@ func Outdated(signatures []string, formerly map[string][]string) (warnings []str
 		narrower := slices.DeleteFunc(slices.Sorted(maps.Keys(formerly)), func(current string) bool {
 			return !slices.Contains(formerly[current], old)
 		})
-		if len(narrower) > 0 && signature.Retired(old) {
+		if len(narrower) > 0 && history.RetiredSignature(old) {
 			warnings = append(warnings, fmt.Sprintf("%.200q is from an earlier release, and matches such a crash in any "+
 				"place; replace it with %s", old, strings.Join(narrower, " and ")))
 		}

@@ -18,9 +18,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/workload"
-	"github.com/sunder-dev/sunder/workloads/endpoint"
 	"github.com/sunder-dev/sunder/workloads/guard"
 	"github.com/sunder-dev/sunder/workloads/holder"
+	"github.com/sunder-dev/sunder/workloads/internal/endpoint"
 )
 
 // tenures implements the workloads lock and election. Clients in processes of their own acquire a lock, or campaign

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -19,8 +18,8 @@ type Checker interface {
 // Options configure checkers. A checker that would exceed Time or Memory returns Unknown.
 type Options struct {
 	Time   time.Duration
-	Memory uint64          // in bytes, not counting the history
-	Engine register.Engine // the algorithm of the checker linear
+	Memory uint64 // in bytes, not counting the history
+	Engine Engine // the algorithm of the checker linear
 	// Initial is the initial value of registers and counters, or the total of a bank, as JSON. Empty means null.
 	Initial json.RawMessage
 	// ConsistencyModel is the model that the checker cycles uses. It defaults to the model that the history records, or
@@ -45,7 +44,7 @@ type Options struct {
 
 // DefaultOptions returns options that suffice for runs of several minutes.
 func DefaultOptions() Options {
-	return Options{Time: 2 * time.Minute, Memory: 4 << 30, Engine: register.Auto}
+	return Options{Time: 2 * time.Minute, Memory: 4 << 30, Engine: AutoEngine}
 }
 
 // WithDefaults fills in the unset limits and engine from [DefaultOptions].

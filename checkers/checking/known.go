@@ -11,7 +11,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	_ "github.com/sunder-dev/sunder/checkers/precondition" // it adds rules to package excuse
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // knownBugs decides which known bug a finding is, and whether that is tolerated.
@@ -88,13 +87,13 @@ func (k knownBugs) identify(checker string, f *Finding) {
 // HasSignature reports whether a signature is that of the finding, or was in an earlier release.
 func (f Finding) HasSignature(name string) bool { return f.names().Has(name) }
 
-func (f Finding) names() signature.Names {
-	return signature.Names{Current: f.Signature, Former: f.Formerly}
+func (f Finding) names() history.Signatures {
+	return history.Signatures{Current: f.Signature, Former: f.Formerly}
 }
 
 // hasSymptom reports whether the finding has a signature, or a variant of it.
 func (f Finding) hasSymptom(name string) bool {
-	return f.HasSignature(name) || signature.IsVariant(f.Signature, name)
+	return f.HasSignature(name) || history.IsVariant(f.Signature, name)
 }
 
 // holds reports whether a finding and each of its repeats meet a precondition.

@@ -7,7 +7,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/sunder-dev/sunder/checkers/internal/classify"
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 )
 
 // clarify looks for a proof that blames the faulty operation. The first proof blames the first answer that no order of

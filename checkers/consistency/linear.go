@@ -16,7 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -180,7 +180,7 @@ func (l linear) decide(ctx context.Context, keys []*keyHistory, w *witness) []re
 // decideSafely checks one key, and verifies the order that the engine returns. It recovers from panics, because it runs
 // on a worker goroutine, out of the reach of [checking.checkSafely].
 func decideSafely(
-	ctx context.Context, k *keyHistory, engine register.Engine, limits register.Limits, w *witness,
+	ctx context.Context, k *keyHistory, engine checking.Engine, limits register.Limits, w *witness,
 ) (d register.Decision) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -211,12 +211,12 @@ func describeUndecided(keys []*keyHistory, decisions []register.Decision, open [
 }
 
 func describeEngines(decisions []register.Decision) string {
-	n := make(map[register.Engine]int)
+	n := make(map[checking.Engine]int)
 	for _, d := range decisions {
 		n[d.Engine]++
 	}
 	var used []string
-	for _, e := range register.Engines() {
+	for _, e := range checking.Engines() {
 		switch {
 		case n[e] > 0 && len(n) == 1:
 			used = append(used, fmt.Sprintf("by engine %s", e))

@@ -14,8 +14,8 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checktest"
-	"github.com/sunder-dev/sunder/checkers/referee"
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/referee"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -103,11 +103,11 @@ func TestLinearKeepsItsBudget(t *testing.T) {
 		calls = append(calls, checktest.Read("k", fmt.Sprint(i%3), 2000+i*10, 2000+i*10+5))
 	}
 	h := checktest.HistoryOf(t, calls...)
-	r := linear{Memory: 1 << 40, Engine: register.Auto}.Check(t.Context(), h)
+	r := linear{Memory: 1 << 40, Engine: checking.AutoEngine}.Check(t.Context(), h)
 	require.Equal(t, checking.Unknown, r.Verdict)
 	require.Contains(t, r.Why, "1 of 1 key are undecided: key k (78 operations, engine auto: out of its time budget)")
 
-	r = linear{Time: time.Hour, Memory: 1, Engine: register.Auto}.Check(t.Context(), h)
+	r = linear{Time: time.Hour, Memory: 1, Engine: checking.AutoEngine}.Check(t.Context(), h)
 	require.Equal(t, checking.Unknown, r.Verdict)
 	require.Contains(t, r.Why, "out of its memory budget")
 
@@ -216,14 +216,14 @@ func TestLinearByVersion(t *testing.T) {
 // The engines agree, and auto reports which ones it used.
 func TestLinearEngines(t *testing.T) {
 	calls := []checktest.Call{checktest.Write("a", 1, 0, 1), checktest.Read("a", "1", 2, 3), checktest.Write("b", 1, 0, 1), checktest.Write("b", 1, 2, 3), checktest.Read("b", "1", 4, 5)}
-	for engine, want := range map[register.Engine]string{
-		register.Auto: "5 operations on 2 keys are linearizable (1 by engine unique, 1 by engine compact)", register.Compact: "by engine compact",
-		register.Porcupine: "by engine porcupine", register.Unique: "1 of 2 keys are undecided: key b (3 operations, engine unique: a value is written twice",
+	for engine, want := range map[checking.Engine]string{
+		checking.AutoEngine: "5 operations on 2 keys are linearizable (1 by engine unique, 1 by engine compact)", checking.CompactEngine: "by engine compact",
+		checking.PorcupineEngine: "by engine porcupine", checking.UniqueEngine: "1 of 2 keys are undecided: key b (3 operations, engine unique: a value is written twice",
 	} {
 		o := checking.DefaultOptions()
 		o.Engine = engine
 		require.Contains(t, linear{Options: o}.Check(t.Context(), checktest.HistoryOf(t, calls...)).Why, want)
-		if engine != register.Unique {
+		if engine != checking.UniqueEngine {
 			r := linear{Options: o}.Check(t.Context(), checktest.HistoryOf(t, append(calls, checktest.Read("b", "null", 6, 7))...))
 			require.Equal(t, checking.Invalid, r.Verdict, engine)
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
-	"github.com/sunder-dev/sunder/checkers/replay"
+	"github.com/sunder-dev/sunder/checkers/internal/replay"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checktest"
-	"github.com/sunder-dev/sunder/checkers/replay"
+	"github.com/sunder-dev/sunder/checkers/internal/replay"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 

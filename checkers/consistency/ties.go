@@ -7,7 +7,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -31,7 +32,7 @@ func (k *keyHistory) markTies(h *history.History) {
 // decide checks one key. Equal times make a search wide, so it first takes the order of the lines as the clock. That
 // only adds constraints: an order that it finds is legal, but a violation means nothing.
 func (k *keyHistory) decide(
-	ctx context.Context, h *history.History, engine register.Engine, limits register.Limits,
+	ctx context.Context, h *history.History, engine checking.Engine, limits register.Limits,
 ) register.Decision {
 	if k.tied {
 		byLine := slices.Clone(k.ops)

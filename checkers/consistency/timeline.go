@@ -12,7 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/canonical"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -145,7 +145,7 @@ func (c initialHint) Check(ctx context.Context, h *history.History) checking.Res
 
 	ctx, stop := context.WithTimeout(ctx, min(maxClassify, c.Time-time.Since(start)))
 	defer stop()
-	o := checking.Options{Time: c.Time, Memory: c.Memory, Engine: register.Auto, ConsistencyModel: c.ConsistencyModel}
+	o := checking.Options{Time: c.Time, Memory: c.Memory, Engine: checking.AutoEngine, ConsistencyModel: c.ConsistencyModel}
 	tried := map[string]bool{}
 	for _, found := range foundValues(h, t) {
 		text, ok := canonical.Of(history.ValueOf(found))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checktest"
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -99,7 +99,7 @@ func TestEveryWindowOfALegalHistoryIsLegal(t *testing.T) {
 		w := newWitness(h, history.Value{})
 		for at := 0; at < len(keys[0].ops); at += 37 {
 			e := w.window(keys[0].ops, at)
-			require.Equal(t, porcupine.Ok, register.Decide(t.Context(), e.ops, register.Auto, register.Limits{}).Result,
+			require.Equal(t, porcupine.Ok, register.Decide(t.Context(), e.ops, checking.AutoEngine, register.Limits{}).Result,
 				"seed %d, around %d", seed, at)
 		}
 	}

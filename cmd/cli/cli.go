@@ -19,13 +19,13 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
 	"github.com/sunder-dev/sunder/cmd/internal/attach"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/daemons"
 	"github.com/sunder-dev/sunder/cmd/internal/gctune"
-	"github.com/sunder-dev/sunder/cmd/internal/scorecmd"
+	"github.com/sunder-dev/sunder/cmd/internal/score"
 	"github.com/sunder-dev/sunder/cmd/internal/setup"
 	"github.com/sunder-dev/sunder/harness/fleet/netns"
 	"github.com/sunder-dev/sunder/harness/secret"
@@ -133,8 +133,8 @@ type app struct {
 	runDir string   // the run directory that a parent process has assigned, or ""
 }
 
-func (a app) scoreFlags() *scorecmd.Flags {
-	return &scorecmd.Flags{
+func (a app) scoreFlags() *score.Flags {
+	return &score.Flags{
 		Set: a.targets(), System: a.system(), Try: a.try, Tested: a.tested, Prepare: a.prepare, NewSearch: a.newSearch,
 	}
 }

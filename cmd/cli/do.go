@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/interactive"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -24,14 +24,14 @@ func newDoCommand() *cobra.Command {
 		Short: "Inject or heal a fault in the running cluster, or show its status",
 		Long: `Send a command to the cluster that 'sunder up' keeps running:
 
-` + byhand.Commands,
+` + interactive.Commands,
 		Example: `  sunder do status
   sunder do isolate leader for 3s
   sunder do cut n1 n2
   sunder do heal`,
 		Args: cmdline.Arguments(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := byhand.Remote{Dir: dir}.Do(cmd.Context(), strings.Join(args, " "))
+			text, err := interactive.Remote{Dir: dir}.Do(cmd.Context(), strings.Join(args, " "))
 			if err != nil {
 				return cmdline.Usage(cmd, err)
 			}
@@ -68,16 +68,16 @@ last line printed is the path of the report. The exit code follows the verdict.`
 func down(cmd *cobra.Command, dir string) error {
 	dir, err := filepath.EvalSymlinks(dir) // "latest" may point to another run by the time this one ends
 	if err != nil {
-		return cmdline.Usage(cmd, fmt.Errorf("%w: %w", byhand.ErrNotUp, err))
+		return cmdline.Usage(cmd, fmt.Errorf("%w: %w", interactive.ErrNotUp, err))
 	}
-	remote := byhand.Remote{Dir: dir}
+	remote := interactive.Remote{Dir: dir}
 	if _, err := remote.Do(cmd.Context(), "down"); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
 
 	isDown := func() bool {
 		_, err := remote.State(cmd.Context())
-		return errors.Is(err, byhand.ErrNotUp)
+		return errors.Is(err, interactive.ErrNotUp)
 	}
 	if !wait.Until(cmd.Context(), 100*time.Millisecond, isDown) {
 		return cmd.Context().Err()

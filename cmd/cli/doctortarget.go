@@ -15,12 +15,12 @@ import (
 	"github.com/spf13/pflag"
 
 	sunder "github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/doctor"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
-	"github.com/sunder-dev/sunder/cmd/internal/trial"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -117,25 +117,25 @@ func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, forma
 	if err != nil {
 		return errors.Join(err, test.Fleet.Close(), os.RemoveAll(test.Dir))
 	}
-	var steps []trial.Step
-	err = (&trial.Trial{Test: &complete, Families: a.Nemeses, Report: func(s trial.Step) {
+	var steps []doctor.Step
+	err = (&doctor.Trial{Test: &complete, Families: a.Nemeses, Report: func(s doctor.Step) {
 		steps = append(steps, s)
 		if format != cmdline.JSON {
 			printStep(cmd.OutOrStdout(), s)
 		}
 	}}).Run(ctx)
 	if format == cmdline.JSON {
-		err = errors.Join(err, console.WriteJSON(cmd.OutOrStdout(), append([]trial.Step{}, steps...)))
+		err = errors.Join(err, console.WriteJSON(cmd.OutOrStdout(), append([]doctor.Step{}, steps...)))
 	}
 	logs := filepath.Join(test.Dir, history.LogDir)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w\nThe node logs are in %s. If the system is only slow, raise --timeout. "+
 			"If the file cannot describe its answers, write a driver", err, logs)
-	case slices.ContainsFunc(steps, func(s trial.Step) bool { return s.Problem != "" && !s.Bug }):
+	case slices.ContainsFunc(steps, func(s doctor.Step) bool { return s.Problem != "" && !s.Bug }):
 		fmt.Fprintf(cmd.ErrOrStderr(), "The target file does not work yet. The node logs are in %s.\n", logs)
 		return cmdline.ExitCode(child.Usage)
-	case slices.ContainsFunc(steps, func(s trial.Step) bool { return s.Bug }):
+	case slices.ContainsFunc(steps, func(s doctor.Step) bool { return s.Bug }):
 		fmt.Fprintf(cmd.ErrOrStderr(), "The target file works, but the system seems to have a bug. "+
 			"The node logs are in %s.\n", logs)
 		return cmdline.ExitCode(child.Invalid)
@@ -148,7 +148,7 @@ func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, forma
 	return os.RemoveAll(test.Dir)
 }
 
-func printStep(w io.Writer, s trial.Step) {
+func printStep(w io.Writer, s doctor.Step) {
 	mark := "ok"
 	switch {
 	case s.Problem != "":

@@ -9,9 +9,9 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/harness/target"
+	"github.com/sunder-dev/sunder/targets/bully"
 	"github.com/sunder-dev/sunder/targets/consul"
 	"github.com/sunder-dev/sunder/targets/etcd"
-	"github.com/sunder-dev/sunder/targets/member"
 	"github.com/sunder-dev/sunder/targets/raft"
 	"github.com/sunder-dev/sunder/targets/zookeeper"
 )
@@ -46,7 +46,9 @@ func FuzzLogLine(f *testing.F) {
 	} {
 		f.Add([]byte(seed))
 	}
-	targets := []target.ClaimParser{&etcd.Target{}, &consul.Target{}, &raft.Target{}, &member.Target{}, &zookeeper.Target{}}
+	election, err := bully.New(bully.RulesInvitation)
+	require.NoError(f, err)
+	targets := []target.ClaimParser{&etcd.Target{}, &consul.Target{}, &raft.Target{}, election, &zookeeper.Target{}}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		line := bytes.Clone(text)
 		what, ok := target.ParseAlarm(line)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/cmd/internal/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
 

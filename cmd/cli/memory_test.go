@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"

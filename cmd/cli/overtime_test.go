@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/cmd/child"
-	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
+	"github.com/sunder-dev/sunder/cmd/internal/suite"
 )
 
 func TestFailoversOutlastTheTimeLimit(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sunder-dev/sunder"
-	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/cmd/internal/interactive"
 	"github.com/sunder-dev/sunder/reports/server"
 )
 
@@ -46,7 +46,7 @@ Routes for programs:
 			token := rand.Text()
 			handler, err := server.Server{
 				Dir: dir, Token: token,
-				Hands: func(run string) server.Hands { return remoteCluster{byhand.Remote{Dir: filepath.Join(dir, run)}} },
+				Hands: func(run string) server.Hands { return remoteCluster{interactive.Remote{Dir: filepath.Join(dir, run)}} },
 			}.Handler()
 			if err != nil {
 				return cmdline.Usage(cmd, err)
@@ -74,12 +74,12 @@ Routes for programs:
 }
 
 // remoteCluster connects the server to a cluster that 'sunder up' keeps running.
-type remoteCluster struct{ byhand.Remote }
+type remoteCluster struct{ interactive.Remote }
 
 // State implements [server.Hands].
 func (h remoteCluster) State(ctx context.Context) (json.RawMessage, error) {
 	s, err := h.Remote.State(ctx)
-	if errors.Is(err, byhand.ErrNotUp) {
+	if errors.Is(err, interactive.ErrNotUp) {
 		err = fmt.Errorf("%w: %w", server.ErrNobody, err)
 	}
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/cmd/suite"
+	"github.com/sunder-dev/sunder/cmd/internal/suite"
 	"github.com/sunder-dev/sunder/reports"
 )
 

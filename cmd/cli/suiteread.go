@@ -12,8 +12,8 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/cmd/internal/suite"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
-	"github.com/sunder-dev/sunder/cmd/suite"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )

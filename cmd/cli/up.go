@@ -18,9 +18,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sunder-dev/sunder/cmd/byhand"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
+	"github.com/sunder-dev/sunder/cmd/internal/interactive"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
@@ -45,7 +45,7 @@ func newUpCommand(a app) *cobra.Command {
 	cmd.Long = `Start a cluster and inject faults at a prompt, or with 'sunder do'. Clients keep
 calling, and the history is checked at the end ('down' or Ctrl-D). The commands:
 
-` + byhand.Commands
+` + interactive.Commands
 	cmd.Example = `  sunder up --target etcd --nodes 3
   sunder up -d; sunder do isolate leader for 3s; sunder down
   printf 'kill leader for 2s\nwait 5s\n' | sunder up --target ./mydb.yaml`
@@ -85,18 +85,18 @@ func (f *runFlags) enableManualFaults(
 	cmd *cobra.Command, out io.Writer, test *harness.Test, fleet provider.Options,
 ) (stop func()) {
 	test.Hands = harness.NewInteractive()
-	desk := &byhand.Desk{Hands: test.Hands, Families: f.Nemeses, Nodes: node.Names(test.Nodes), Dir: test.Dir}
+	desk := &interactive.Desk{Hands: test.Hands, Families: f.Nemeses, Nodes: node.Names(test.Nodes), Dir: test.Dir}
 	test.Progress = desk.See
 	warn := cmd.ErrOrStderr()
 	ctx, cancel := context.WithCancel(cmd.Context())
 	var serving sync.WaitGroup
-	socket, err := byhand.Listen(ctx, test.Dir)
+	socket, err := interactive.Listen(ctx, test.Dir)
 	if err != nil {
 		fmt.Fprintf(warn, "warning: 'sunder do' cannot reach this cluster: %v\n", err)
 	} else {
 		serving.Go(func() {
 			if err := desk.Serve(ctx, socket); err != nil {
-				fmt.Fprintf(warn, "warning: %s: %v\n", byhand.SocketFile, err)
+				fmt.Fprintf(warn, "warning: %s: %v\n", interactive.SocketFile, err)
 			}
 		})
 	}
@@ -115,7 +115,7 @@ func (f *runFlags) enableManualFaults(
 }
 
 // introduceCluster prints the cluster's status and how to reach it.
-func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness.Test, fleet provider.Options) {
+func introduceCluster(w io.Writer, desk *interactive.Desk, f *runFlags, test *harness.Test, fleet provider.Options) {
 	s, err := desk.State()
 	if err != nil {
 		return // already shutting down
@@ -146,7 +146,7 @@ func introduceCluster(w io.Writer, desk *byhand.Desk, f *runFlags, test *harness
 const upMark = "up: "
 
 // prompt executes commands until the input ends, and then shuts the cluster down.
-func prompt(ctx context.Context, desk *byhand.Desk, in io.Reader, out io.Writer) {
+func prompt(ctx context.Context, desk *interactive.Desk, in io.Reader, out io.Writer) {
 	ask := func() {
 		if console.IsTerminal(out) {
 			fmt.Fprint(out, "sunder> ")
@@ -156,7 +156,7 @@ func prompt(ctx context.Context, desk *byhand.Desk, in io.Reader, out io.Writer)
 	for lines := bufio.NewScanner(in); lines.Scan(); ask() {
 		err := desk.Do(ctx, lines.Text(), out)
 		switch {
-		case errors.Is(err, byhand.ErrDown), errors.Is(err, harness.ErrNotRunning):
+		case errors.Is(err, interactive.ErrDown), errors.Is(err, harness.ErrNotRunning):
 			fmt.Fprintln(out, err)
 			return
 		case err != nil:

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"golang.org/x/mod/semver"
-
-	"github.com/sunder-dev/sunder/harness/signature"
 )
 
 // FollowerDiskErrors is the [KnownBug].Trigger of a bug that shows when a disk call of a follower fails. Directors can
@@ -79,7 +77,7 @@ type KnownBug struct {
 type Precondition string
 
 // Causes reports whether the bug has a signature. The signature of an unknown data race stands for all races.
-func (b KnownBug) Causes(name string) bool { return signature.Listed(b.Signatures, name) }
+func (b KnownBug) Causes(name string) bool { return SignatureListed(b.Signatures, name) }
 
 // Identifiable reports whether a finding that matches the bug is evidence of this cause: the bug has a precondition, or
 // narrow signatures. Otherwise only the symptom is the same. Earlier releases recorded Narrow only as Tolerated.

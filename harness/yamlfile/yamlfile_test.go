@@ -88,9 +88,10 @@ func TestReadIsBounded(t *testing.T) {
 }
 
 func TestLocate(t *testing.T) {
-	text := []byte("runs:\n  - seed: 1\n  - seed: 2\n")
+	d, err := Parse("f.yaml", []byte("runs:\n  - seed: 1\n  - seed: 2\n"))
+	require.NoError(t, err)
 	for path, want := range map[string][2]int{"runs[1].seed": {3, 11}, "runs[2]": {}, "other": {}, "[[": {}} {
-		line, column := Locate(text, path)
+		line, column := d.Locate(path)
 		require.Equal(t, want, [2]int{line, column}, path)
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/targets/bully/core"
-	"github.com/sunder-dev/sunder/targets/member"
+	"github.com/sunder-dev/sunder/targets/bully/internal/core"
+	"github.com/sunder-dev/sunder/targets/internal/member"
 )
 
 // Command is the name of the command that runs a member.

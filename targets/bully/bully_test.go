@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/local"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/targets/member"
+	"github.com/sunder-dev/sunder/targets/internal/member"
 	"github.com/sunder-dev/sunder/targets/targettest"
 )
 

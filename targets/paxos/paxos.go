@@ -15,8 +15,8 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/targets/member"
-	"github.com/sunder-dev/sunder/targets/paxos/core"
+	"github.com/sunder-dev/sunder/targets/internal/member"
+	"github.com/sunder-dev/sunder/targets/paxos/internal/core"
 )
 
 // Command is the name of the command that runs a member.

@@ -2,7 +2,7 @@ package raft
 
 import (
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/targets/raft/core"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
 )
 
 // The properties that the simulation checks: those of Raft's Figure 3, fresh reads (§8), and progress after healing.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/targets/raft/core"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
 	"github.com/sunder-dev/sunder/targets/raft/sim"
 )
 

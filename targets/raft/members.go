@@ -7,7 +7,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
-	"github.com/sunder-dev/sunder/targets/kvhttp"
+	"github.com/sunder-dev/sunder/targets/internal/kvhttp"
 )
 
 // RemoveMember implements [target.MembershipChanger]. Only the leader accepts it, and responds once it is committed.

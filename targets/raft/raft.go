@@ -17,8 +17,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
-	"github.com/sunder-dev/sunder/targets/kvhttp"
-	raftnode "github.com/sunder-dev/sunder/targets/raft/node"
+	"github.com/sunder-dev/sunder/targets/internal/kvhttp"
+	raftnode "github.com/sunder-dev/sunder/targets/raft/internal/node"
 )
 
 // Target launches nodes of the built-in Raft.

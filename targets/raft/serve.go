@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/builtin"
-	"github.com/sunder-dev/sunder/targets/raft/core"
-	raftnode "github.com/sunder-dev/sunder/targets/raft/node"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
+	raftnode "github.com/sunder-dev/sunder/targets/raft/internal/node"
 )
 
 // Node holds the flags of one node of the built-in Raft.

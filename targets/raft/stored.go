@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/targets/raft/core"
-	"github.com/sunder-dev/sunder/targets/raft/node"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
+	"github.com/sunder-dev/sunder/targets/raft/internal/node"
 )
 
 // Stored implements [target.StorageReader]. The log begins anew, with the current state, at each snapshot.

@@ -16,7 +16,7 @@ import (
 	"sync"
 
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/workloads/endpoint"
+	"github.com/sunder-dev/sunder/workloads/internal/endpoint"
 )
 
 // Config says where a guard listens, and whether it checks tokens.

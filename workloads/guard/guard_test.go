@@ -12,7 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/workloads/endpoint"
+	"github.com/sunder-dev/sunder/workloads/internal/endpoint"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/workloads/endpoint"
 	"github.com/sunder-dev/sunder/workloads/guard"
+	"github.com/sunder-dev/sunder/workloads/internal/endpoint"
 )
 
 // fakeLocker grants every request, with increasing tokens, unless refuse is set.

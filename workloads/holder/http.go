@@ -10,7 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/workloads/endpoint"
+	"github.com/sunder-dev/sunder/workloads/internal/endpoint"
 )
 
 // ServeHTTP accepts a [Call] by POST and responds with a [Reply].

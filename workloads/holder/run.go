@@ -9,8 +9,8 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/workloads/endpoint"
 	"github.com/sunder-dev/sunder/workloads/guard"
+	"github.com/sunder-dev/sunder/workloads/internal/endpoint"
 )
 
 // Run runs a holder of a target's locks, and serves until ctx ends.

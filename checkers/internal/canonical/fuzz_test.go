@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/checkers/referee"
+	"github.com/sunder-dev/sunder/checkers/internal/referee"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 

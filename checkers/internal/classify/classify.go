@@ -8,7 +8,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 )
 
 // Kind is a class of anomalies.

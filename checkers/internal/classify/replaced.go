@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/sunder-dev/sunder/checkers/register"
+	"github.com/sunder-dev/sunder/checkers/internal/register"
 )
 
 // replaced recognizes the anomalies in which the culprit found a value that had been replaced.

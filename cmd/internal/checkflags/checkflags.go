@@ -14,7 +14,6 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
-	"github.com/sunder-dev/sunder/checkers/register"
 	"github.com/sunder-dev/sunder/checkers/serial"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
@@ -41,7 +40,7 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 	flags.Var(&f.memory, "check-memory",
 		"memory limit of each checker in MiB; a run ends its load before its check would need more")
 	flags.Var(&f.engine, "engine",
-		"linearizability algorithm: "+cmdline.Join(register.Engines())+"; auto picks the fastest exact one for each key")
+		"linearizability algorithm: "+cmdline.Join(checking.Engines())+"; auto picks the fastest exact one for each key")
 	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy: "+cmdline.Join(serial.Models())+
 		" (default: the one that the history records, or "+string(serial.StrictSerializable)+")")
 	f.known = tolerateKnownBugs
@@ -80,7 +79,7 @@ func (f *Flags) Options(w io.Writer) checking.Options {
 	return checking.Options{
 		Time:     f.time,
 		Memory:   uint64(f.memory) << 20,
-		Engine:   register.Engine(f.engine),
+		Engine:   checking.Engine(f.engine),
 		Progress: console.CheckProgress(w),
 
 		ConsistencyModel: serial.Model(f.model),
@@ -123,14 +122,14 @@ func (m *mebibytes) Set(text string) error {
 }
 
 // engineFlag is the name of an engine; it implements [pflag.Value].
-type engineFlag register.Engine
+type engineFlag checking.Engine
 
 func (e *engineFlag) String() string { return string(*e) }
 func (e *engineFlag) Type() string   { return "string" }
 
 func (e *engineFlag) Set(name string) error {
-	if !slices.Contains(register.Engines(), register.Engine(name)) {
-		return fmt.Errorf("use one of %s", cmdline.Join(register.Engines()))
+	if !slices.Contains(checking.Engines(), checking.Engine(name)) {
+		return fmt.Errorf("use one of %s", cmdline.Join(checking.Engines()))
 	}
 	*e = engineFlag(name)
 	return nil

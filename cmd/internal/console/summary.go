@@ -11,7 +11,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/harness/waypoint"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -196,7 +195,7 @@ func (s Summary) promise() []Row {
 func (s Summary) coverage() (rows []Row) {
 	if c := reports.CoverageOf(s.History); len(c) > 0 {
 		text := fmt.Sprintf("%d of %d goals reached", len(c.Reached()), c.Seen())
-		if !waypoint.TellsLeaders(c) {
+		if !c.KnowsLeaders() {
 			text += "; no node reported that it leads, so goals about leaders are not counted"
 		}
 		rows = append(rows, Row{"coverage", text + s.missed(c.Missed())})

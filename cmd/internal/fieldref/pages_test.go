@@ -18,8 +18,8 @@ const root = "../../.."
 // packages are the directories that declare the types of the formats.
 var packages = []string{
 	"checkers/checking", "checkers/liveness", "checkers/serial", "cmd/internal/attach", "cmd/internal/checkflags",
-	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/ledger", "cmd/internal/reproducer", "cmd/suite",
-	"harness/fault", "harness/history", "harness/node", "harness/waypoint", "nemesis", "reports", "reports/score",
+	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/ledger", "cmd/internal/reproducer", "cmd/internal/suite",
+	"harness/fault", "harness/history", "harness/node", "reports/internal/goals", "nemesis", "reports", "reports/score",
 	"reports/story", "targets/described",
 }
 

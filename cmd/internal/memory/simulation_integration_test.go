@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -124,7 +124,7 @@ func (s *simulation) try(sought string) recordtest.Run {
 	if !slices.Contains(run.Signatures, sought) {
 		b.clean++
 	}
-	related := func(found string) bool { return signature.Related(sought, found) }
+	related := func(found string) bool { return history.RelatedSignatures(sought, found) }
 	b.measured = b.measured || slices.ContainsFunc(run.Signatures, related)
 	return run
 }

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/outdir"

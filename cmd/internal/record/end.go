@@ -15,13 +15,12 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -214,7 +213,7 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 
 // countsAsHit reports whether the attempt runs a finding's reproducer, whose rate counts one of some signatures.
 func (a Attempt) countsAsHit(finding string, signatures []string) bool {
-	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return signature.Related(finding, s) })
+	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return history.RelatedSignatures(finding, s) })
 }
 
 // outdated returns the warnings about the signatures of earlier releases that the run expected or accepted.

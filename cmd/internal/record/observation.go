@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/reports"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -36,7 +36,7 @@ type Tester struct {
 	// Identify, if set, returns a fingerprint of a run's server, or "". Unless whole is set, that server may start code
 	// which the fingerprint does not cover, as a script can.
 	Identify func(ctx context.Context, args []string) (sum string, whole bool)
-	// Exact counts only the very signature of a finding, and not all that are [signature.Related].
+	// Exact counts only the very signature of a finding, and not all that are [history.RelatedSignatures].
 	Exact bool
 	// KeepInconclusive keeps the tries that could have missed the bug, so that a person can see why.
 	KeepInconclusive bool
@@ -195,10 +195,10 @@ func (t Tester) hitIn(s reports.Summary, finding string) (hit string) {
 		signatures = s.Violated
 	}
 	for _, found := range signatures {
-		if (signature.Names{Current: found, Former: s.Formerly[found]}).Has(finding) {
+		if (history.Signatures{Current: found, Former: s.Formerly[found]}).Has(finding) {
 			return found
 		}
-		if hit == "" && (finding == "" || !t.Exact && signature.Related(finding, found)) {
+		if hit == "" && (finding == "" || !t.Exact && history.RelatedSignatures(finding, found)) {
 			hit = found
 		}
 	}
@@ -246,8 +246,8 @@ func (t *Tester) noteOthers(r Reproducer, dir string, s *reports.Summary) (first
 		t.Others = map[string]string{}
 	}
 	for _, found := range cmp.Or(s, &reports.Summary{}).Signatures {
-		names := signature.Names{Current: found, Former: s.Formerly[found]}
-		isOwn := r.Finding == "" || signature.Related(r.Finding, found) || names.Has(r.Finding)
+		names := history.Signatures{Current: found, Former: s.Formerly[found]}
+		isOwn := r.Finding == "" || history.RelatedSignatures(r.Finding, found) || names.Has(r.Finding)
 		if isOwn || t.Others[found] != "" {
 			continue
 		}

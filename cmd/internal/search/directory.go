@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"

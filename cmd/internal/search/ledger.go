@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -76,7 +76,7 @@ func reproducerOf(out string, f reports.SuiteFinding) *ledger.Replay {
 	}
 	r, err := reproducer.ReadStored(path)
 	// Every try has such a file, but without a rate. It may be the first run with another finding.
-	if err != nil || r.Rate.Hits == 0 || !signature.Related(r.Finding, f.Signature) {
+	if err != nil || r.Rate.Hits == 0 || !history.RelatedSignatures(r.Finding, f.Signature) {
 		return nil
 	}
 	return &ledger.Replay{

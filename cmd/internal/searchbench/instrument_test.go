@@ -18,7 +18,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/cli"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
-	"github.com/sunder-dev/sunder/cmd/internal/scorerecord"
+	"github.com/sunder-dev/sunder/cmd/internal/score"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -44,7 +44,7 @@ func TestTheScoreCreditsTheStoredFinds(t *testing.T) {
 		for _, bug := range cli.Default().Targets[server].Bugs {
 			for _, r := range runs {
 				credited := slices.ContainsFunc(r.Violations, func(v violation) bool {
-					return slices.Contains(r.suspects(v), bug.Name) && !scorerecord.IsOtherCrash(bug.Name, v.Signature)
+					return slices.Contains(r.suspects(v), bug.Name) && !score.IsOtherCrash(bug.Name, v.Signature)
 				})
 				require.True(t, credited || !r.found(bug.Name), "%s with seed %d", bug.Name, r.Seed)
 			}

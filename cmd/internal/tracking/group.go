@@ -3,7 +3,7 @@ package tracking
 import (
 	"slices"
 
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // This file decides which findings share a row. That is a guess, which saves repeats and shortens the page.
@@ -38,7 +38,7 @@ func (rows Rows) has(target, name string) bool {
 
 // kindOf returns what the findings of a row have in common: their checker, and the ticket that speaks for them.
 func (n *Night) kindOf(r Row, f Finding) [2]string {
-	return [2]string{signature.Group(f.Signature), n.speaksFor(r, f).name()}
+	return [2]string{history.SignatureGroup(f.Signature), n.speaksFor(r, f).name()}
 }
 
 // mayJoin reports whether the findings of a new row were seen together with those of an open row of the same kind: in

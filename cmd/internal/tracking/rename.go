@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // renamed returns copies of the rows of earlier nights under tonight's signatures. found has a row for each of those.
@@ -47,7 +47,7 @@ func (n *Night) heirOf(target string, f Finding, found Rows) (name string) {
 		if slices.ContainsFunc(n.hitsOf(r), func(h Hit) bool { return h.Run.Of == f.Example.ID }) {
 			return heir.Signature
 		}
-		if signature.Retired(f.Signature) { // otherwise it may be another violation, which tonight did not show
+		if history.RetiredSignature(f.Signature) { // otherwise it may be another violation, which tonight did not show
 			name = cmp.Or(name, heir.Signature)
 		}
 	}

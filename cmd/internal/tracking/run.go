@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/foreign"
-	"github.com/sunder-dev/sunder/harness/signature"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -72,8 +72,8 @@ type Violation struct {
 }
 
 // Names returns its signature, and the former ones.
-func (v Violation) Names() signature.Names {
-	return signature.Names{Current: v.Signature, Former: v.Formerly}
+func (v Violation) Names() history.Signatures {
+	return history.Signatures{Current: v.Signature, Former: v.Formerly}
 }
 
 // A Hit is a run with one of its violations.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/harness/signature"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -61,7 +60,7 @@ func (k Known) Reason(server string, v Violation) string {
 }
 
 // listing returns the tickets that list a violation, those that name its target first.
-func (k Known) listing(target string, names signature.Names) []Ticket {
+func (k Known) listing(target string, names history.Signatures) []Ticket {
 	naming := func(name string) (all []Ticket) {
 		for _, t := range k.Tickets {
 			if t.isFor(target) && t.Causes(name) {
@@ -107,7 +106,7 @@ func accepting(tickets []Ticket, server string) (accepts Ticket) {
 
 // ticketsOf returns the tickets that list a finding of a row, whether or not they still apply.
 func (k Known) ticketsOf(r Row, f Finding) []Ticket {
-	return k.listing(r.Target, signature.Names{Current: f.Signature, Former: f.Formerly})
+	return k.listing(r.Target, history.Signatures{Current: f.Signature, Former: f.Formerly})
 }
 
 // speaksFor returns the ticket that speaks for a finding of a row, or the zero value. A claim goes first,

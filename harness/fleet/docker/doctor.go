@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
+	"github.com/sunder-dev/sunder/harness/internal/packets"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
 )

@@ -19,8 +19,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/fleet/fleettest"
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/targets/kvhttp"
+	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/raft"
+	"github.com/sunder-dev/sunder/workloads"
 )
 
 // anEngine connects to the engine, or skips the test where there is none. In CI there must be one.
@@ -166,7 +167,7 @@ func TestAKilledNodeComesBackAsItWas(t *testing.T) {
 	victim := p.leader("n1")
 	client, err := p.target.Dial(t.Context(), p.nodes[victim])
 	require.NoError(t, err)
-	_, err = client.(*kvhttp.Client).Write(t.Context(), "k", "1")
+	_, err = client.(kvClient).Write(t.Context(), "k", "1")
 	require.NoError(t, err)
 	require.NoError(t, client.Close())
 
@@ -205,7 +206,7 @@ func TestAKilledNodeComesBackAsItWas(t *testing.T) {
 	client, err = p.target.Dial(t.Context(), n)
 	require.NoError(t, err)
 	defer client.Close()
-	value, _, err := client.(*kvhttp.Client).Read(t.Context(), "k")
+	value, _, err := client.(kvClient).Read(t.Context(), "k")
 	require.NoError(t, err)
 	require.Equal(t, "1", *value)
 	require.Equal(t, 2, strings.Count(p.logs[victim].String(), `"serving"`))
@@ -382,4 +383,10 @@ func TestTheNetworkIsInternal(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, made.Internal)
 	p.launch() // the controller still reaches the node
+}
+
+// kvClient is a client of the built-in Raft.
+type kvClient interface {
+	target.Client
+	workloads.KV
 }

@@ -25,7 +25,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/targets/kvhttp"
 	"github.com/sunder-dev/sunder/targets/raft"
 )
 
@@ -84,17 +83,17 @@ func (h hitAfterWrite) Dial(ctx context.Context, n node.Node) (target.Client, er
 	if err != nil {
 		return nil, err
 	}
-	return hittingClient{client.(*kvhttp.Client), h.hit}, nil
+	return hittingClient{client.(kvClient), h.hit}, nil
 }
 
 type hittingClient struct {
-	*kvhttp.Client
+	kvClient
 	hit func()
 }
 
 func (c hittingClient) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	defer c.hit()
-	return c.Client.Write(ctx, key, value)
+	return c.kvClient.Write(ctx, key, value)
 }
 
 // A run whose container is hit from outside ends at once with an error, and does not blame the server.

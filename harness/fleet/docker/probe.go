@@ -9,8 +9,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
+	"github.com/sunder-dev/sunder/harness/internal/packets"
 )
 
 // Facts describes the engine and its machine.

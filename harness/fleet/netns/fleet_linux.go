@@ -17,11 +17,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/fleet/disk"
-	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/disk"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
+	"github.com/sunder-dev/sunder/harness/internal/packets"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 

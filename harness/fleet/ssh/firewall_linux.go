@@ -12,7 +12,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness/fleet/internal/refusal"
+	"github.com/sunder-dev/sunder/harness/internal/refusal"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/fleet/disk"
-	"github.com/sunder-dev/sunder/harness/fleet/packets"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
+	"github.com/sunder-dev/sunder/harness/internal/disk"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
+	"github.com/sunder-dev/sunder/harness/internal/packets"
 )
 
 // ServeContainer is the first process of a container. It serves the node and its network until its input ends.

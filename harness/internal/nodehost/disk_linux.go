@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sunder-dev/sunder/harness/fleet/disk"
+	"github.com/sunder-dev/sunder/harness/internal/disk"
 )
 
 func mountDisk(dir, backing string) (faultyDisk, error) {

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/targets/described/internal/services"
+	"github.com/sunder-dev/sunder/targets/internal/kvhttp"
 	"github.com/sunder-dev/sunder/targets/internal/kvserver"
-	"github.com/sunder-dev/sunder/targets/kvhttp"
 )
 
 // maxNodes bounds node numbers, because the last three digits of a client's name identify its node.

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/harness/node"
-	"github.com/sunder-dev/sunder/targets/kvhttp"
+	"github.com/sunder-dev/sunder/targets/internal/kvhttp"
 )
 
 // The ports of a node.

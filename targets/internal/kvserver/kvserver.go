@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"github.com/sunder-dev/sunder/targets/kvhttp"
+	"github.com/sunder-dev/sunder/targets/internal/kvhttp"
 )
 
 // Op is the type of an operation.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/targets/kvhttp"
+	"github.com/sunder-dev/sunder/targets/internal/kvhttp"
 )
 
 func TestRoutes(t *testing.T) {

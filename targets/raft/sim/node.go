@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
-	"github.com/sunder-dev/sunder/targets/raft/core"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
 )
 
 // A node is a slot in the cluster and its current server: the core, the disk, the log's hashes and the applied state.

@@ -3,7 +3,7 @@ package sim
 import (
 	"math/rand/v2"
 
-	"github.com/sunder-dev/sunder/targets/raft/core"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
 )
 
 // Servers use the storage types of the built-in core.

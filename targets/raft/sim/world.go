@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/targets/raft/core"
+	"github.com/sunder-dev/sunder/targets/raft/internal/core"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
-	"github.com/sunder-dev/sunder/cmd/child"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
