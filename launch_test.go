@@ -6,14 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/sunder-dev/sunder/harness"
 )
 
-type unserved struct{ error }
-
-func (unserved) NeverServed() {}
-
 func TestOnlyNeverServed(t *testing.T) {
-	launch, cleanUp := unserved{errors.New("no leader")}, errors.New("a container cannot be removed")
+	launch, cleanUp := harness.NeverServedError{Err: errors.New("no leader")}, errors.New("a container cannot be removed")
 	for _, c := range []struct {
 		err  error
 		want bool

@@ -164,7 +164,7 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 // onlyNeverServed reports whether a run's error says that the launched cluster never served, and nothing else.
 func onlyNeverServed(err error) bool {
 	switch err := err.(type) { //nolint:errorlint // errors.As would ignore the other errors of a join
-	case interface{ NeverServed() }:
+	case harness.NeverServedError:
 		return true
 	case interface{ Unwrap() []error }:
 		return len(err.Unwrap()) == 1 && onlyNeverServed(err.Unwrap()[0])

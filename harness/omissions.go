@@ -6,6 +6,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -36,13 +37,8 @@ func (t *Test) failoverObstacle(need capability.Name) string {
 	return ""
 }
 
-// limitedFleet is a fleet that knows why it cannot provide some of the faults that it was asked for.
-type limitedFleet interface {
-	RuledOut() []history.RuledOut
-}
-
 func (t *Test) ruledOut() []history.RuledOut {
-	if f, ok := t.Fleet.(limitedFleet); ok {
+	if f, ok := t.Fleet.(node.LimitedFleet); ok {
 		return f.RuledOut()
 	}
 	return nil

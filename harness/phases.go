@@ -90,25 +90,24 @@ func (r *runner) launch(ctx context.Context, endLoad func()) error {
 	if err == nil {
 		r.startPolls()
 		if err = r.cluster.Serving(launching); err != nil && ctx.Err() == nil {
-			err = neverServed{err}
+			err = NeverServedError{err}
 		}
 	}
 	if err == nil {
 		return r.describeLaunched(ctx)
 	}
-	if t, ok := r.test.Target.(interface{ StatusAnswers(members []string) string }); ok { // its file may misread them
+	if t, ok := r.test.Target.(target.StatusQuoter); ok {
 		err = fmt.Errorf("%w%s", err, t.StatusAnswers(r.cluster.Members()))
 	}
 	return errors.Join(err, r.inspect(ctx))
 }
 
-// neverServed is the error of a launch whose nodes started, but did not form a cluster.
-type neverServed struct{ error }
+// NeverServedError is the error of a launch whose nodes started, but did not form a cluster. A bug of the target can
+// cause it, unlike the harness's other errors.
+type NeverServedError struct{ Err error }
 
-func (e neverServed) Unwrap() error { return e.error }
-
-// NeverServed tells this error, which a bug of the target can cause, from those of the harness.
-func (neverServed) NeverServed() {}
+func (e NeverServedError) Error() string { return e.Err.Error() }
+func (e NeverServedError) Unwrap() error { return e.Err }
 
 // startPolls begins to record the members' disks, statuses, states and waits for a CPU.
 func (r *runner) startPolls() {

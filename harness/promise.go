@@ -51,7 +51,7 @@ func (t *Test) fittedWorkloads() []workload.Named {
 	all := slices.Clone(t.AllWorkloads())
 	firstRangeTaken := false
 	for i, named := range all {
-		if w, ok := named.Workload.(interface{ UseSecondRange() }); ok { // append and wr number their keys alike
+		if w, ok := named.Workload.(workload.RangeSharer); ok {
 			if firstRangeTaken {
 				w.UseSecondRange()
 			}

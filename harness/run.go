@@ -145,11 +145,6 @@ func (r *runner) newCluster() *control.Cluster {
 	return c
 }
 
-// dataKeeper is a fleet whose nodes' data is outside the run directory, and would be lost when it is closed.
-type dataKeeper interface {
-	KeepData(dir string)
-}
-
 // prepare does what must precede the start of any node.
 func (r *runner) prepare() (err error) {
 	t := r.test
@@ -157,7 +152,7 @@ func (r *runner) prepare() (err error) {
 	if err := r.describePlan(); err != nil {
 		return err
 	}
-	if f, ok := t.Fleet.(dataKeeper); ok {
+	if f, ok := t.Fleet.(node.DataKeeper); ok {
 		f.KeepData(filepath.Join(t.Dir, history.DataDir))
 	}
 
@@ -188,7 +183,7 @@ func (r *runner) watchFleet(ctx context.Context, abort context.CancelCauseFunc) 
 		lost = remote.Lost()
 	}
 	var mistakes <-chan error
-	if t, ok := r.test.Target.(interface{ Mistakes() <-chan error }); ok {
+	if t, ok := r.test.Target.(target.MistakeReporter); ok {
 		mistakes = t.Mistakes()
 	}
 
@@ -217,30 +212,25 @@ func (r *runner) inspect(ctx context.Context) error {
 	return err
 }
 
-// remoteClock is a node that may run on another kernel, whose [node.Monotonic] differs from the controller's.
-type remoteClock interface {
-	LocalMonotonic(reading int64) int64
-}
-
 // output returns the writer for a node's output, which also extracts notes for the history.
-func (r *runner) output(node string) io.Writer {
-	if slices.Contains(r.cluster.Nodes(), node) {
-		return r.observer.Tap(node, r.logs[node])
+func (r *runner) output(name string) io.Writer {
+	if slices.Contains(r.cluster.Nodes(), name) {
+		return r.observer.Tap(name, r.logs[name])
 	}
-	if slices.Contains(r.cluster.OfRoles, node) {
-		return r.logs[node]
+	if slices.Contains(r.cluster.OfRoles, name) {
+		return r.logs[name]
 	}
 	workload, _ := findWorkload[CompanionStarter](r.test) // it has started the companion
 	at := func(monotonic int64) time.Duration {
-		if n, ok := r.cluster.Node(node).(remoteClock); ok {
+		if n, ok := r.cluster.Node(name).(node.RemoteClock); ok {
 			monotonic = n.LocalMonotonic(monotonic)
 		}
 		return time.Duration(monotonic - r.monotonic)
 	}
-	return &nodelog.Tap{Writer: r.logs[node], OnLine: func(line []byte) {
-		defer r.guard.Catch("the log parser of " + node)
+	return &nodelog.Tap{Writer: r.logs[name], OnLine: func(line []byte) {
+		defer r.guard.Catch("the log parser of " + name)
 		if f, note, ok := workload.Heed(line, at); ok {
-			r.record.Observed(node, f, note)
+			r.record.Observed(name, f, note)
 		}
 	}}
 }

@@ -88,18 +88,13 @@ func (s serverVersions) correct(versions []string) []string {
 	return slices.Concat(s.reported, versions[1:])
 }
 
-// versionedTraits is a [target.TraitReporter] whose traits depend on the versions that run.
-type versionedTraits interface {
-	TraitsOf(versions []string) map[history.Trait]bool
-}
-
 // describe adds the versions to the description of a test.
 func (s serverVersions) describe(t *Test, about *history.Test) {
 	about.ServerVersion = strings.Join(s.reported, ",")
 	if name, assumed, ok := strings.Cut(about.Target, "@"); ok {
 		about.Target = name + "@" + strings.Join(s.correct(strings.Split(assumed, ",")), ",")
 	}
-	if r, ok := t.Target.(versionedTraits); ok && len(s.reported) > 0 {
+	if r, ok := t.Target.(target.ReleaseTraits); ok && len(s.reported) > 0 {
 		about.Traits = r.TraitsOf(slices.Concat(s.reported, t.OtherVersions))
 	}
 	if len(s.silent) > 0 {

@@ -60,14 +60,9 @@ func (t *Test) isUnlikely(b history.KnownBug) bool {
 	return onlyNamed && (wrongCluster || t.About.Bug != "")
 }
 
-// libraryReporter is a target that can find the release of a library in its members' program, or else returns "".
-type libraryReporter interface {
-	ReleaseOf(module string) string
-}
-
 // noteLibraries adds the releases of the libraries that some bugs name to the description, if the target knows them.
 func (t *Test) noteLibraries(bugs []history.KnownBug) {
-	reporter, ok := t.Target.(libraryReporter)
+	reporter, ok := t.Target.(target.LibraryReporter)
 	for _, b := range bugs {
 		if !ok || b.Library == "" {
 			continue

@@ -44,9 +44,7 @@ func loseMetadata(in *fault.Injection, nodes []string, s powerSettings) error {
 	counts := map[string]int{}
 	named := map[string][]string{}
 	for i, n := range nodes {
-		disk, ok := in.Node(n).(interface {
-			LoseMetadata(seed uint64, keep []string) (paths []string, err error)
-		})
+		disk, ok := in.Node(n).(node.MetadataLoser)
 		if !ok { // a user's fleet, whose own disk decides what a power failure loses
 			return nil
 		}

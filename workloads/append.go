@@ -24,6 +24,8 @@ var _ interface {
 	workload.OperationLister
 	workload.Transactional
 	target.CheckerSelector
+	workload.FinalWriter
+	workload.RangeSharer
 } = (*lists)(nil)
 
 func appendEntry() workload.Entry {

@@ -44,6 +44,7 @@ var _ interface {
 	workload.Settler
 	workload.TargetFitter
 	target.CheckerSelector
+	workload.FinalWriter
 } = (*bank)(nil)
 
 const (

@@ -41,6 +41,7 @@ var _ interface {
 	workload.Settler
 	workload.TargetFitter
 	target.CheckerSelector
+	workload.FinalWriter
 } = (*counter)(nil)
 
 func counterEntry() workload.Entry {

@@ -45,6 +45,9 @@ var _ interface {
 	workload.MinRateReporter
 	workload.OperationLister
 	target.CheckerSelector
+	workload.NoOpWriter
+	workload.ProbeCaller
+	workload.WaitCaller
 } = (*storeMix)(nil)
 
 // Operations of kv.

@@ -43,6 +43,8 @@ var _ interface {
 	workload.OperationLister
 	workload.Settler
 	target.CheckerSelector
+	workload.Expirer
+	workload.OverdueReporter
 } = (*leases)(nil)
 
 // Operations of leases.

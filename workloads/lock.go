@@ -41,6 +41,7 @@ var _ interface {
 	workload.OperationLister
 	harness.CompanionStarter
 	target.CheckerSelector
+	workload.OverdueReporter
 } = (*tenures)(nil)
 
 // tenureWords are the names in which the workloads lock and election differ.

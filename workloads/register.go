@@ -58,6 +58,9 @@ var _ interface {
 	workload.Relaxable
 	workload.TargetFitter
 	target.CheckerSelector
+	workload.FinalWriter
+	workload.NoOpWriter
+	workload.Sampler
 } = (*register)(nil)
 
 // Contention exposes races, but hides other bugs: a lost write is overwritten before it is read, and few
@@ -234,6 +237,8 @@ type settlingRegister struct {
 	*register
 	convergence time.Duration
 }
+
+var _ workload.TargetFitter = (*settlingRegister)(nil)
 
 var _ interface {
 	workload.CanaryReader

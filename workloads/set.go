@@ -41,6 +41,7 @@ var _ interface {
 	workload.Relaxable
 	workload.TargetFitter
 	target.CheckerSelector
+	workload.FinalWriter
 } = (*sets)(nil)
 
 const (
@@ -96,6 +97,8 @@ func (w *sets) workload() workload.Workload {
 
 // settlingSets gives the members time to converge before the final reads.
 type settlingSets struct{ *sets }
+
+var _ workload.Settler = (*settlingSets)(nil)
 
 // Settle implements [workload.Settler].
 func (w settlingSets) Settle() time.Duration { return w.convergence }

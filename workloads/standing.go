@@ -54,16 +54,9 @@ func (*storeMix) WakingCall(standing workload.Call, t workload.Turn) (workload.C
 
 func isStandingKey(kv mvcc.KV) bool { return strings.HasPrefix(kv.Key, standingKVPrefix) }
 
-// A localWaiter is a [ValueWaiter] that can wait for a change of its own member's state, which may be stale.
-type localWaiter interface {
-	// AwaitLocal is like AwaitValue, but the member forwards nothing. Its error is [context.Canceled] only if the wait
-	// had begun.
-	AwaitLocal(ctx context.Context, key string, version uint64, patience time.Duration) (*string, history.Stamp, error)
-}
-
 // StandingCall returns a wait for the version that the client has last seen, or the read or write that gives it one.
 func (*waits) StandingCall(c target.Client, _ *rand.Rand, t workload.Turn) (workload.Call, bool) {
-	_, ok := c.(localWaiter)
+	_, ok := c.(LocalWaiter)
 	key := standingWaitPrefix + strconv.Itoa(t.Worker)
 	switch last := t.Last; {
 	case last == nil || last.Kind != history.OK || last.Call.F != read:
@@ -88,7 +81,7 @@ func (*waits) WakingCall(standing workload.Call, t workload.Turn) (workload.Call
 }
 
 // awaitLocally makes the wait of a standing waiter. One that the harness ends has not been woken.
-func awaitLocally(ctx context.Context, store localWaiter, key string, a history.Awaited) (history.Woken, error) {
+func awaitLocally(ctx context.Context, store LocalWaiter, key string, a history.Awaited) (history.Woken, error) {
 	value, at, err := store.AwaitLocal(ctx, key, a.Version, time.Duration(a.Patience)*time.Millisecond)
 	said := history.Woken{Local: true, Woken: at.Version > a.Version, Version: at.Version}
 	switch {

@@ -43,6 +43,8 @@ var _ interface {
 	workload.ReadBooster
 	workload.Relaxable
 	target.CheckerSelector
+	workload.TargetFitter
+	workload.WaitCaller
 } = (*waits)(nil)
 
 // await is the operation of a client that waits for a change.
@@ -140,7 +142,7 @@ func (w *waits) Invoke(ctx context.Context, c target.Client, call workload.Call)
 }
 
 func awaitChange(ctx context.Context, store Waiter, key string, a history.Awaited) (history.Woken, error) {
-	if local, ok := store.(localWaiter); ok && strings.HasPrefix(key, standingWaitPrefix) {
+	if local, ok := store.(LocalWaiter); ok && strings.HasPrefix(key, standingWaitPrefix) {
 		return awaitLocally(ctx, local, key, a)
 	}
 	patience := time.Duration(a.Patience) * time.Millisecond
@@ -155,4 +157,11 @@ func awaitChange(ctx context.Context, store Waiter, key string, a history.Awaite
 	}
 	text, err := recorded(value)
 	return history.Woken{Woken: at.Version > a.Version, Value: string(text), Version: at.Version}, err
+}
+
+// LocalWaiter is a [ValueWaiter] that can wait for a change of its own member's state, which may be stale.
+type LocalWaiter interface {
+	// AwaitLocal is like AwaitValue, but the member forwards nothing. Its error is [context.Canceled] only if the wait
+	// had begun.
+	AwaitLocal(ctx context.Context, key string, version uint64, patience time.Duration) (*string, history.Stamp, error)
 }

@@ -23,6 +23,8 @@ var _ interface {
 	workload.OperationLister
 	workload.Transactional
 	target.CheckerSelector
+	workload.FinalWriter
+	workload.RangeSharer
 } = (*registers)(nil)
 
 func wrEntry() workload.Entry {

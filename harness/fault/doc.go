@@ -21,7 +21,8 @@
 //	Nemesis   chooses the next fault; the stream's timing, or a Trigger, decides when
 //	Director  also decides when faults start and end
 //
-// Both are functions of seeded randomness and a [View], and never call a node. Neither has optional interfaces.
+// Both are functions of seeded randomness and a [View], and never call a node. A director that is a [Finisher]
+// may go on after the time limit.
 //
 // # Field names
 //

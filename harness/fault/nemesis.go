@@ -96,3 +96,9 @@ func CanAct(n Nemesis, l Layout) bool {
 	}
 	return false
 }
+
+// Finisher is a director that decides when its faults end, which may be after the time limit. Any other director is
+// cut off at that limit.
+type Finisher interface {
+	Finished(View) bool
+}

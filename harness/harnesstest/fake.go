@@ -104,6 +104,7 @@ var _ interface {
 	node.Inspector
 	node.LatencyMeter
 	node.Shaper
+	target.BallastStorer
 } = (*Fake)(nil)
 
 // New returns a fake cluster with the given mistakes.

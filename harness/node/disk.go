@@ -115,3 +115,10 @@ type DiskCopier interface {
 	// Upload copies a local directory to the node's empty disk.
 	Upload(ctx context.Context, dir string) error
 }
+
+// MetadataLoser is a [FaultyDisk] whose power failures can also undo changes of directories.
+type MetadataLoser interface {
+	// LoseMetadata begins such a power failure, and returns the affected paths. LoseUnsynced completes it. The seed
+	// chooses what is lost, and 0 loses all that can be. Names that match a pattern in keep are never lost.
+	LoseMetadata(seed uint64, keep []string) (paths []string, err error)
+}

@@ -34,6 +34,8 @@
 //	CompanionPlanner                 telling members from other nodes before Plan
 //	Inspector                        an error instead of a verdict if another program interfered
 //	Remote                           ending the run as soon as the fleet loses its nodes
+//	LimitedFleet                     stating which faults this machine rules out
+//	DataKeeper                       the data of a failed run, if it lies outside the run's directory
 //	target.Namer                     a name in the reports of Go tests
 //
 //	of a Node         capability     enables
@@ -43,6 +45,7 @@
 //	Wiper             NodeWipe       loss of a disk, replacement, restore
 //	Corruptible       NodeRot        bit rot
 //	FaultyDisk        NodeDisk       power failures, slow disks, I/O errors
+//	MetadataLoser                    power failures that undo changes of directories
 //	ClockSetter       NodeClock      clock faults
 //	FailpointSetter   NodeFailpoint  crashes and stalls at failpoints
 //	BlockCounter                     coverage, and stalls at blocks
@@ -50,7 +53,11 @@
 //	ProgramReporter                  confirming a change of version without a quorum
 //	Process                          measuring whether the node waited for a CPU
 //	Dumper                           stacks in the report of a hang
+//	LiveDumper                       stacks of a process that goes on running
+//	RemoteClock                      the times of companions on another kernel
 //	Drainer                          complete last lines in the report of an exit
+//
+// The log that a fleet gets for a node is a [GapRecorder], which it tells of output that it could not read.
 //
 // Reading Raft's messages (capability.LinkTap) needs sunder's internal decoders, so only its own fleets offer that.
 package node

@@ -43,3 +43,8 @@ func (d Dump) Validate() error {
 	}
 	return nil
 }
+
+// LiveDumper is a node whose process can show its stacks and go on, if it was built with failpoints.
+type LiveDumper interface {
+	LiveStacks(ctx context.Context) ([]byte, error)
+}

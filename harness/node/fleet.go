@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Fleet runs the nodes of one cluster, for example as local processes or in containers.
@@ -112,4 +113,19 @@ type Accelerator interface {
 	// SetSpeed is called before [Fleet].Plan. Clocks show the real time at origin, and run speed times as fast from
 	// then on. Clock faults multiply that rate. The durations of a failpoint's trap remain real time.
 	SetSpeed(speed int, origin time.Time)
+}
+
+// LimitedFleet is a fleet that knows why it cannot provide some of the faults that it was asked for.
+type LimitedFleet interface {
+	RuledOut() []history.RuledOut
+}
+
+// DataKeeper is a fleet whose nodes' data is outside the run directory, and would be lost when it is closed.
+type DataKeeper interface {
+	KeepData(dir string)
+}
+
+// GapRecorder is the log that the harness gives to a fleet. It notes in the history that output was not read.
+type GapRecorder interface {
+	Missed(why string, expected bool)
 }

@@ -118,3 +118,8 @@ type ProgramReporter interface {
 	// Runs reports whether the node has a process of the program with this path.
 	Runs(program string) bool
 }
+
+// RemoteClock is a node that may run on another kernel, whose [Monotonic] differs from the controller's.
+type RemoteClock interface {
+	LocalMonotonic(reading int64) int64
+}

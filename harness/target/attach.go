@@ -38,3 +38,9 @@ type Identity struct {
 	// Voters is the number of members that vote, as far as this one knows.
 	Voters int
 }
+
+// VoterKeeper is an [Attachable] system that can be configured to remove a voter that is down. Other systems never do
+// that. KeepsVoters returns an error if the cluster of n would do it.
+type VoterKeeper interface {
+	KeepsVoters(ctx context.Context, n node.Node, voters int) error
+}

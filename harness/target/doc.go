@@ -50,7 +50,7 @@
 //	Bank              workloads.Banker
 //	Counter           workloads.Counter
 //	Set               workloads.SetClient
-//	Await             workloads.Waiter or workloads.ValueWaiter
+//	Await             workloads.Waiter or workloads.ValueWaiter, and maybe workloads.LocalWaiter
 //	Lease             workloads.Leaser
 //	MVCC              workloads.Store
 //	KVTree            workloads.TreeStore
@@ -100,6 +100,8 @@
 //	PlacementReceiver    knowing all addresses outside Spec
 //	Initializer          a step before the first call, such as creating a schema
 //	RoleProvider         nodes of other kinds, such as a coordination service
+//	StatusQuoter         the members' last answers in the error of a launch
+//	MistakeReporter      ending the run at a mistake in the target's description
 //	io.Closer            freeing the target's resources after a run of the command line
 //
 //	Limits
@@ -120,6 +122,7 @@
 //	ClientLimiter        fewer clients by default
 //	LockProvider         testing the system's own locks, through a Locker and its Tenure (Lock)
 //	Elector              of a Locker: elections by other means than locks
+//	TransientError       of a client's error: a longer wait for a member that only a timer holds back
 //	ClientFlagger        flags for the processes of lock clients
 //	CredentialProvider   secrets for those processes
 //	CompanionHost        starting those processes from a Go test without TestMain
@@ -135,13 +138,16 @@
 //	Upgradable           rolling upgrades and downgrades (RollVersions)
 //	Restorable           checking a restored snapshot
 //	Attachable           testing a cluster that is already running
+//	VoterKeeper          refusing faults in such a cluster if it would remove a voter that is down
 //
 //	Verdict and report
 //	ConsistencyReporter  judging by a weaker model than linearizability
 //	MajorityServer       finding members and majorities that are stuck
 //	CheckerSelector      further checkers
 //	TraitReporter        legal answers that depend on the version or the settings
+//	ReleaseTraits        the same for the versions that really run
 //	UpstreamBugLister    attributing findings to known bugs
+//	LibraryReporter      knowing the release of a library that has such bugs
 //	CaveatReporter       stating what the system does not promise
 //	APIReporter          bug reports that show the real requests
 //	UncheckedReporter    stating what the verdict does not cover

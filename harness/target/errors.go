@@ -1,6 +1,9 @@
 package target
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // ErrNotApplied marks an error that proves that a call had no effect and never will. When you wrap it, state the proof
 // in a comment. Any other error leaves the outcome of a call unknown.
@@ -37,3 +40,10 @@ func (r Redirect) Unwrap() error { return r.Err }
 
 // ErrPermanent marks an error of [Target].Ready that will not go away, so that the run stops waiting.
 var ErrPermanent = errors.New("waiting does not help")
+
+// TransientError is an error that a correct member may give for longer than a probe's patience, because only a timer
+// of its own ends it. The probe then waits that long for this member.
+type TransientError interface {
+	error
+	RecoversWithin() time.Duration
+}

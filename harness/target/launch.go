@@ -56,3 +56,15 @@ func (r NodeRole) NodeNames() []string {
 	}
 	return names
 }
+
+// StatusQuoter is a target that may misread its members' statuses, because a user has described them. StatusAnswers
+// returns a line for the last status of each member, to follow the error of a launch.
+type StatusQuoter interface {
+	StatusAnswers(members []string) string
+}
+
+// MistakeReporter is a target that can find a mistake in its own description while the run goes on. The harness ends
+// the run with the first error that Mistakes delivers.
+type MistakeReporter interface {
+	Mistakes() <-chan error
+}

@@ -32,3 +32,8 @@ const SlowStart = "slow-start"
 // file. A pattern for the file's name follows, as in "lost-name:*.db". Power failures can avoid it, and still lose all
 // other names.
 const LostName = "lost-name:"
+
+// LibraryReporter is a target that can find the release of a library in its members' program, or else returns "".
+type LibraryReporter interface {
+	ReleaseOf(module string) string
+}

@@ -43,3 +43,8 @@ type TraitReporter interface {
 // APIReporter is a target that describes its requests and guarantees for a bug report. Without it, the report has the
 // events as they were recorded.
 type APIReporter interface{ API() history.API }
+
+// ReleaseTraits is a [TraitReporter] whose traits depend on the versions that run.
+type ReleaseTraits interface {
+	TraitsOf(versions []string) map[history.Trait]bool
+}

@@ -21,8 +21,16 @@
 //	target.CheckerSelector    the checkers of the workload
 //	OperationLister           an unknown verdict if an operation never succeeded
 //	Finalizer                 calls after the last heal, which show lost writes
+//	Sampler                   reading a few old keys after faults
+//	FinalWriter               a write to each key after its last read, which shows a store that takes none
 //	Settler                   a pause before those calls, so that leases expire
+//	Expirer                   ending that pause as soon as they have
 //	CanaryReader              a reader at each node, which shows stale reads
+//	NoOpWriter                writes among that reader's calls, which show stale comparisons
+//	WaitCaller                a waiting client at each node, which shows lost notifications
+//	ProbeCaller               probing each member with every kind of call
+//	OverdueReporter           finding a leader that does not do its own work, such as expiring leases
+//	RangeSharer               separate keys beside a workload that numbers its keys alike
 //	MinRateReporter           a lower minimum rate, for clients that wait for each other
 //	HolderReporter            faults that select the holder of a lock
 //	LeaseReporter             faults that outlast a lease

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // OperationLister is a workload that lists its operations. An operation that never succeeds counts as untested.
@@ -103,4 +105,56 @@ type TargetFitter interface {
 type Hosted interface {
 	// Host tells the workload that the program serves its companions, and finds the target by this name.
 	Host(target string)
+}
+
+// Sampler is a workload that can read a small sample of its keys, including those that the load has left behind.
+type Sampler interface {
+	Finalizer
+	SampleReads(calls int) []Call
+}
+
+// NoOpWriter is a workload that has writes which certainly change nothing, such as a comparison that must fail.
+type NoOpWriter interface {
+	// NoOpWrite returns such a call, marked as read-only, whose answer shows what other clients are writing.
+	NoOpWrite(r *rand.Rand, t Turn) Call
+}
+
+// FinalWriter is a workload that can change the keys of each of its final reads.
+type FinalWriter interface {
+	Finalizer
+	WriteAfter(read Call) Call
+}
+
+// Expirer is a [Settler] whose final reads show when there is nothing left to wait for.
+type Expirer interface {
+	Expired(Outcome) bool
+}
+
+// WaitCaller is a workload with clients that wait for changes.
+type WaitCaller interface {
+	// StandingCall returns the next call of a client that waits at one member for a key of its own to change. That is a
+	// lasting call, which returns at the first change, or one that prepares it. ok is false if c cannot wait that way.
+	StandingCall(c target.Client, r *rand.Rand, t Turn) (call Call, ok bool)
+	// WakingCall returns the next call of a client that ends a wait: a write of its key, and then a read that shows
+	// whether its member has the change. ok is false once both have succeeded.
+	WakingCall(standing Call, t Turn) (call Call, ok bool)
+}
+
+// ProbeCaller is a workload that can generate a call of a given kind. The call is well-formed, so that only a member
+// that works can answer it.
+type ProbeCaller interface {
+	ProbeCall(r *rand.Rand, t Turn, f string) Call
+}
+
+// OverdueReporter is a workload that knows when its store should have done something by itself.
+type OverdueReporter interface {
+	// Overdue returns work that a leader which has been in office since some time should have finished by asOf, or nil.
+	// It also returns the last time at which a client saw that the work was unfinished.
+	Overdue(leaderSince, asOf time.Time) (*history.Unfinished, time.Time)
+}
+
+// RangeSharer is a workload that numbers its keys like other workloads do. If a test has two, the harness calls
+// UseSecondRange on the second, so that their keys stay apart.
+type RangeSharer interface {
+	UseSecondRange()
 }

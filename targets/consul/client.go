@@ -40,6 +40,7 @@ var _ interface {
 	workloads.TreeStore
 	workloads.ValueWaiter
 	workloads.Waiter
+	workloads.LocalWaiter
 } = (*Client)(nil)
 
 // Dial implements [target.Target]. Nothing is sent yet.

@@ -210,6 +210,8 @@ var _ interface {
 	target.VersionReporter
 	target.VoterReporter
 	target.Warner
+	target.DefaultsProvider
+	target.VoterKeeper
 } = (*Target)(nil)
 
 // New returns a target for a version of Consul and a consistency mode, which defaults to [Consistent].

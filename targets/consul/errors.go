@@ -41,6 +41,8 @@ type statusError struct {
 	message string
 }
 
+var _ target.TransientError = statusError{}
+
 func (e statusError) Error() string {
 	return fmt.Sprintf("%d: %s", e.code, foreign.Clip(e.message, 200))
 }

@@ -17,7 +17,10 @@ import (
 // reporting is a target whose members report the leader in their status.
 type reporting struct{ *Target }
 
-var _ target.StatusReporter = (*reporting)(nil)
+var _ interface {
+	target.StatusReporter
+	target.StatusQuoter
+} = (*reporting)(nil)
 
 func (d *Description) hasStatus() bool { return d.Status != nil || d.Driver.understands(opStatus) }
 

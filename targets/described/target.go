@@ -74,6 +74,8 @@ var _ interface {
 	target.TraitReporter
 	target.UncheckedReporter
 	target.UpstreamBugLister
+	target.LibraryReporter
+	target.MistakeReporter
 } = (*Target)(nil)
 
 // New returns the target for a description from [Parse] or [Read]. A flag of the form --NAME=VALUE sets one of

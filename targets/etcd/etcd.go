@@ -189,6 +189,7 @@ var _ interface {
 	target.UpstreamBugLister
 	target.VersionReporter
 	target.Warner
+	target.DefaultsProvider
 } = (*Target)(nil)
 
 // New returns a target for a supported version of etcd.

@@ -11,7 +11,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
-var _ target.TraitReporter = (*Target)(nil)
+var _ interface {
+	target.TraitReporter
+	target.ReleaseTraits
+} = (*Target)(nil)
 
 // Traits implements [target.TraitReporter].
 //

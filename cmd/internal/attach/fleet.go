@@ -131,7 +131,7 @@ func (f *fleet) examine(ctx context.Context, prefix string) (facts map[string]st
 		if err := f.tenant.Ready(ctx, n); err != nil {
 			return nil, errUnhealthy.errorf("%s is not healthy: %w", n.name, err)
 		}
-		if keeper, ok := sys.(voterKeeper); ok && f.tenant.losesMembers {
+		if keeper, ok := sys.(target.VoterKeeper); ok && f.tenant.losesMembers {
 			if err := keeper.KeepsVoters(ctx, n, id.Voters); err != nil {
 				return nil, errRemovesVoters.errorf("the cluster is not safe for faults: %w", err)
 			}

@@ -20,7 +20,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
-	"github.com/sunder-dev/sunder/targets/consul"
 )
 
 // A mock is a cluster in memory. Methods that the guards do not use panic.
@@ -150,8 +149,6 @@ func TestOnlyTheNamedHealthyClusterIsUsed(t *testing.T) {
 		require.Equal(t, before, m.keys, want)
 	}
 }
-
-var _ voterKeeper = (*consul.Target)(nil)
 
 type removingVoters struct{ *mock }
 

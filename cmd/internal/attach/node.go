@@ -198,7 +198,7 @@ func (n *attachedNode) follow(ctx context.Context, args []string, log io.Writer)
 			return
 		}
 		fmt.Fprintf(log, "sunder: the command for logs has ended (%v), and is started again\n", err)
-		if gaps, ok := log.(gapRecorder); ok {
+		if gaps, ok := log.(node.GapRecorder); ok {
 			n.recordGap(ctx, gaps)
 		}
 		if !wait.Sleep(ctx, time.Second) {
@@ -207,14 +207,9 @@ func (n *attachedNode) follow(ctx context.Context, args []string, log io.Writer)
 	}
 }
 
-// gapRecorder is the log that the harness gives to a fleet. It notes in the history that output was not read.
-type gapRecorder interface {
-	Missed(why string, expected bool)
-}
-
 // recordGap notes that the command for logs has ended. That is expected only of a node that is faulty, be it by an
 // external fault.
-func (n *attachedNode) recordGap(ctx context.Context, gaps gapRecorder) {
+func (n *attachedNode) recordGap(ctx context.Context, gaps node.GapRecorder) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 

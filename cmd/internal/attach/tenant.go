@@ -31,11 +31,6 @@ type system interface {
 	io.Closer
 }
 
-// A voterKeeper is a system that can be configured to remove a voter that is down. Other systems never do that.
-type voterKeeper interface {
-	KeepsVoters(ctx context.Context, n node.Node, voters int) error
-}
-
 type logReader interface {
 	target.ClaimParser
 	target.AlarmParser

@@ -70,6 +70,11 @@ type optional struct {
 	target.VersionReporter
 	target.VoterReporter
 	target.Warner
+	target.VoterKeeper
+	target.LibraryReporter
+	target.MistakeReporter
+	target.ReleaseTraits
+	target.StatusQuoter
 }
 
 // Features returns the names of the optional interfaces that a target implements.

@@ -20,7 +20,7 @@ func TestFeatures(t *testing.T) {
 }
 
 func TestEveryOptionalInterfaceIsAFeature(t *testing.T) {
-	listed := []string{"Target", "Client", "Locker", "Elector", "Tenure"} // required, or not of the target itself
+	listed := []string{"Target", "Client", "Locker", "Elector", "Tenure", "TransientError"} // required, or not of the target itself
 	for field := range reflect.TypeFor[optional]().Fields() {
 		listed = append(listed, field.Name)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/internal/packets"
+	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -91,6 +92,9 @@ var _ interface {
 	node.Remote
 	node.Shaper
 	node.VersionProvider
+	node.DataKeeper
+	node.LimitedFleet
+	wire.Tapper
 } = (*Fleet)(nil)
 
 // Config configures a docker fleet.

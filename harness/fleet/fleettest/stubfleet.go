@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/digest"
+	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 )
@@ -132,13 +133,8 @@ func (s *stubFleet) restartAs(ctx context.Context, n node.Relauncher, spec node.
 	})
 }
 
-// tapper is a fleet with [capability.LinkTap]. Only sunder's own can be one.
-type tapper interface {
-	Tap(w target.RaftWire, members []string, d *digest.Digest) (read func(context.Context), err error)
-}
-
 func (s *stubFleet) startTap(ctx context.Context, names []string) error {
-	fleet, ok := s.fleet.(tapper)
+	fleet, ok := s.fleet.(wire.Tapper)
 	if !ok || !s.can(capability.LinkTap) {
 		return nil
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/disk"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/internal/packets"
+	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -58,6 +59,8 @@ var _ interface {
 	node.Prober
 	node.Shaper
 	node.VersionProvider
+	node.LimitedFleet
+	wire.Tapper
 } = (*Fleet)(nil)
 
 // place has the resources of one node, which outlive its processes.

@@ -3,7 +3,6 @@ package clients
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/internal/features"
@@ -22,12 +21,6 @@ type canary struct {
 	reads workload.CanaryReader
 	// meanTimeout is less than it takes to replace a leader.
 	meanTimeout time.Duration
-}
-
-// A noOpWriter is a workload that has writes which certainly change nothing, such as a comparison that must fail.
-type noOpWriter interface {
-	// NoOpWrite returns such a call, marked as read-only, whose answer shows what other clients are writing.
-	NoOpWrite(r *rand.Rand, t workload.Turn) workload.Call
 }
 
 // newCanaries returns a canary at each node for the first workload that is a [workload.CanaryReader], if the test has
@@ -67,12 +60,6 @@ func (c canary) work(loading, running context.Context) {
 	}
 }
 
-// A sampler is a workload that can read a small sample of its keys, including those that the load has left behind.
-type sampler interface {
-	workload.Finalizer
-	SampleReads(calls int) []workload.Call
-}
-
 // sampleTime limits a sample, because the canary's other reads must wait for it.
 const sampleTime = time.Second
 
@@ -80,7 +67,7 @@ const sampleTime = time.Second
 // node may have restored a snapshot. For a target file, whose members' states are not compared, only reads can show a
 // mistake in that, and the load soon overwrites the keys that it reads.
 func (c canary) readSample(loading, running context.Context) (answered bool) {
-	s, ok := c.reads.(sampler)
+	s, ok := c.reads.(workload.Sampler)
 	if !ok || !target.Adapts(c.pool.Cluster.Target) {
 		return false
 	}
@@ -104,7 +91,7 @@ func (c canary) readSample(loading, running context.Context) (answered bool) {
 // that has not answered a read may be a deposed leader or about to be a new one, so it gets such writes half of the
 // time. Other nodes get none, and neither does a cluster whose clients are paused, because its log must rest.
 func (c canary) next() workload.Call {
-	writer, ok := c.reads.(noOpWriter)
+	writer, ok := c.reads.(workload.NoOpWriter)
 	gate := &c.pool.Cluster.Calls
 	paused := gate.Closed() || gate.Only() != ""
 	if ok && !paused && c.unanswered() && c.rand.IntN(2) == 0 {

@@ -99,13 +99,13 @@ func (f FinalCalls) runGroup(ctx context.Context, g *clientGroup) {
 // FinalReadsAt returns a function that repeats the final reads at a member of a target file, because they may have been
 // answered from another member's state. After an error, the next call goes on with the read that failed.
 func (p *Pool) FinalReadsAt(member string) func(context.Context) error {
-	i := slices.IndexFunc(p.groups, func(g *clientGroup) bool { _, ok := g.Workload.(sampler); return ok })
+	i := slices.IndexFunc(p.groups, func(g *clientGroup) bool { _, ok := g.Workload.(workload.Sampler); return ok })
 	if i < 0 || !target.Adapts(p.Cluster.Target) {
 		return func(context.Context) error { return nil }
 	}
 	g, slot := p.groups[i], slices.Index(p.groups[i].nodes, member)
 	w := newWorker(p, g, g.clients+slot, slot)
-	reads := g.Workload.(sampler).Final(int(g.calls.Load()))
+	reads := g.Workload.(workload.Sampler).Final(int(g.calls.Load()))
 	return func(ctx context.Context) error {
 		defer w.disconnect()
 		for ; len(reads) > 0; reads = reads[1:] {
@@ -120,23 +120,17 @@ func (p *Pool) FinalReadsAt(member string) func(context.Context) error {
 // MissedFinalCall reports whether a final call was given up.
 func (p *Pool) MissedFinalCall() bool { return p.missedFinal.Load() }
 
-// A finalWriter is a workload that can change the keys of each of its final reads.
-type finalWriter interface {
-	workload.Finalizer
-	WriteAfter(read workload.Call) workload.Call
-}
-
 // FinalWrites writes to the keys in use, and to a sample of the retired ones, because a store may refuse only some
 // keys. It returns an error for the first write that no member answers within patience. Nothing reads these writes, so
 // the history does not have them.
 func (p *Pool) FinalWrites(ctx context.Context, patience time.Duration) error {
 	for _, g := range p.groups {
-		writer, ok := g.Workload.(finalWriter)
+		writer, ok := g.Workload.(workload.FinalWriter)
 		if !ok {
 			continue
 		}
 		reads := writer.Final
-		if s, ok := writer.(sampler); ok {
+		if s, ok := writer.(workload.Sampler); ok {
 			reads = s.SampleReads
 		}
 
@@ -175,17 +169,12 @@ func (w *worker) insist(ctx context.Context, call workload.Call, patience time.D
 	}
 }
 
-// An expirer is a [workload.Settler] whose final reads show when there is nothing left to wait for.
-type expirer interface {
-	Expired(workload.Outcome) bool
-}
-
 // settle waits for as long as a workload asks, or until all that it waits for has expired. It reports whether the run
 // goes on.
 func settle(ctx context.Context, s workload.Settler, w *worker, reads []workload.Call) bool {
 	waiting, cancel := context.WithTimeout(ctx, s.Settle())
 	defer cancel()
-	if e, ok := s.(expirer); ok {
+	if e, ok := s.(workload.Expirer); ok {
 		for len(reads) > 0 && w.call(ctx, reads[0]) { // if the member fails, only time can tell
 			if e.Expired(*w.last) {
 				reads = reads[1:]

@@ -16,7 +16,7 @@ type clientGroup struct {
 	// canaries and then the final calls use, and two more if it has waiters. slots counts them all.
 	first, clients, slots int
 	// standing is the workload if it has waiters, and otherwise nil.
-	standing standingWorkload
+	standing workload.WaitCaller
 	// nodes are those that the clients call: the client companions if there are any, or else the members.
 	nodes       []string
 	accompanied bool // the workload has companions
@@ -37,7 +37,7 @@ func newClientGroups(c Config) (groups []*clientGroup) {
 			g.nodes = names
 		}
 		g.slots = clients + len(c.Cluster.Nodes())
-		if standing, ok := g.Workload.(standingWorkload); ok && c.Waiters {
+		if standing, ok := g.Workload.(workload.WaitCaller); ok && c.Waiters {
 			g.standing = standing
 			g.slots += 2 * len(c.Cluster.Nodes())
 		}

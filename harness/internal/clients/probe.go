@@ -3,7 +3,6 @@ package clients
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -43,13 +42,6 @@ type probe struct {
 	unasked int
 }
 
-// A transientError is an error that a correct member may give for longer than a probe's patience, because only a timer
-// of its own ends it. The probe then waits that long for this member.
-type transientError interface {
-	error
-	RecoversWithin() time.Duration
-}
-
 // A question is one kind of call that has not been answered yet.
 type question struct {
 	group *clientGroup
@@ -57,7 +49,7 @@ type question struct {
 	node  string // empty if the answer of any member is enough
 	// lenient says that a prompt error is an answer too, because it is unknown which errors the member may give.
 	lenient bool
-	// patience replaces the probe's if it is longer; see [transientError].
+	// patience replaces the probe's if it is longer; see [target.TransientError].
 	patience time.Duration
 
 	taken       bool      // a client is making a call
@@ -227,7 +219,7 @@ func (pr *probe) settle(q *question, began time.Time, err error, timing *history
 	q.last = began
 	q.err = err
 
-	if transient, ok := errors.AsType[transientError](err); ok {
+	if transient, ok := errors.AsType[target.TransientError](err); ok {
 		for _, other := range pr.open {
 			if other.node == q.node { // its other calls may time out instead
 				other.patience = max(other.patience, transient.RecoversWithin())
@@ -295,17 +287,11 @@ func (w *worker) nodeFor(q *question, members []string) string {
 	return members[w.rand.IntN(len(members))]
 }
 
-// A probeCaller is a workload that can generate a call of a given kind. The call is well-formed, so that only a member
-// that works can answer it.
-type probeCaller interface {
-	ProbeCall(r *rand.Rand, t workload.Turn, f string) workload.Call
-}
-
 // callOfKind returns the client's next call, if the workload can make it one of the given kind. It passes over calls
 // with their own timeout, which wait for something.
 func (w *worker) callOfKind(f string) (workload.Call, bool) {
 	turn := w.turn()
-	if caller, ok := w.group.Workload.(probeCaller); ok {
+	if caller, ok := w.group.Workload.(workload.ProbeCaller); ok {
 		return caller.ProbeCall(w.rand, turn, f), true
 	}
 	for range probeDraws {
@@ -317,17 +303,10 @@ func (w *worker) callOfKind(f string) (workload.Call, bool) {
 	return workload.Call{}, false
 }
 
-// An overdueReporter is a workload that knows when its store should have done something by itself.
-type overdueReporter interface {
-	// Overdue returns work that a leader which has been in office since some time should have finished by asOf, or nil.
-	// It also returns the last time at which a client saw that the work was unfinished.
-	Overdue(leaderSince, asOf time.Time) (*history.Unfinished, time.Time)
-}
-
-// Overdue returns the first answer of the workloads; see [overdueReporter].
+// Overdue returns the first answer of the workloads; see [workload.OverdueReporter].
 func (p *Pool) Overdue(leaderSince, asOf time.Time) (overdue *history.Unfinished, seen time.Time) {
 	for _, g := range p.groups {
-		if w, ok := g.Workload.(overdueReporter); ok && overdue == nil {
+		if w, ok := g.Workload.(workload.OverdueReporter); ok && overdue == nil {
 			overdue, seen = w.Overdue(leaderSince, asOf)
 		}
 	}

@@ -3,7 +3,6 @@ package clients
 import (
 	"context"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/control"
-	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
 	"github.com/sunder-dev/sunder/harness/workload"
 )
@@ -26,16 +24,6 @@ const (
 	waiterPause, waiterRetry = 10 * time.Millisecond, 300 * time.Millisecond
 )
 
-// A standingWorkload has clients that wait for changes.
-type standingWorkload interface {
-	// StandingCall returns the next call of a client that waits at one member for a key of its own to change. That is a
-	// lasting call, which returns at the first change, or one that prepares it. ok is false if c cannot wait that way.
-	StandingCall(c target.Client, r *rand.Rand, t workload.Turn) (call workload.Call, ok bool)
-	// WakingCall returns the next call of a client that ends a wait: a write of its key, and then a read that shows
-	// whether its member has the change. ok is false once both have succeeded.
-	WakingCall(standing workload.Call, t workload.Turn) (call workload.Call, ok bool)
-}
-
 // A waiter keeps a watch or a blocking query open at one member, across faults and maintenance.
 //
 // The waits of the load are for busy keys, so they end before a fault can affect them, or the next change makes up for
@@ -43,7 +31,7 @@ type standingWorkload interface {
 type waiter struct {
 	*worker
 	waker    *worker
-	workload standingWorkload
+	workload workload.WaitCaller
 	current  atomic.Pointer[standingWait] // nil between waits
 }
 

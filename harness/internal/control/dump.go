@@ -52,15 +52,10 @@ func (c *Cluster) dump(ctx context.Context, s *supervisor) (_ []byte, err error)
 	return dumper.Dump(ctx, how)
 }
 
-// liveDumper is a node whose process can show its stacks and go on, if it was built with failpoints.
-type liveDumper interface {
-	LiveStacks(ctx context.Context) ([]byte, error)
-}
-
 // LiveStacks asks nodes for their stacks without disturbing them.
 func (c *Cluster) LiveStacks(ctx context.Context, names []string) (map[string][]byte, error) {
 	return panics.Collect(names, func(name string) ([]byte, error) {
-		dumper, ok := c.Node(name).(liveDumper)
+		dumper, ok := c.Node(name).(node.LiveDumper)
 		if !ok {
 			return nil, errors.New("the fleet cannot ask a running process for its stacks")
 		}

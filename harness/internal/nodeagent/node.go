@@ -65,6 +65,8 @@ var _ interface {
 	node.DiskCopier
 	node.ProgramReporter
 	nodehost.Features
+	node.LiveDumper
+	node.RemoteClock
 } = (*Node)(nil)
 
 // NewNode returns a node that is not started yet.

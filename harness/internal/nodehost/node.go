@@ -79,12 +79,13 @@ type Features interface {
 	node.Relauncher
 	node.Stopper
 	node.Wiper
-	LoseMetadata(seed uint64, keep []string) (paths []string, err error)
+	node.MetadataLoser
 }
 
 var _ interface {
 	Features
 	node.Process
+	node.LiveDumper
 } = (*Node)(nil)
 
 // Open sets up the resources of a process that has not started yet. Its thread must be in the node's network

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/node"
 )
 
 // maxTappedLine limits the part of a line that a [Tap] passes to OnLine.
@@ -23,6 +24,8 @@ type Tap struct {
 	line []byte
 	race raceReport
 }
+
+var _ node.GapRecorder = (*Tap)(nil)
 
 // Write implements [io.Writer].
 func (t *Tap) Write(p []byte) (int, error) {

@@ -13,15 +13,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/digest"
 	"github.com/sunder-dev/sunder/harness/internal/panics"
+	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/target"
 )
-
-// tapper is a fleet with the capability [capability.LinkTap].
-type tapper interface {
-	// Tap begins to capture the traffic between the members, after [node.Fleet].Plan and before the first launch. The
-	// function read passes it to d, until ctx ends.
-	Tap(w target.RaftWire, members []string, d *digest.Digest) (read func(ctx context.Context), err error)
-}
 
 // tap records the Raft messages of a run, and turns them into events. It implements [digest.Output].
 type tap struct {
@@ -47,7 +41,7 @@ func StartTap(
 	d := digest.New(cluster.Nodes(), origin, t.about.Syncs && !w.NoSync, t)
 	var read func(context.Context)
 	err := w.Validate()
-	if fleet, ok := cluster.Fleet.(tapper); !ok {
+	if fleet, ok := cluster.Fleet.(wire.Tapper); !ok {
 		err = errors.New("only the fleets netns and docker have a tap")
 	} else if err == nil {
 		read, err = fleet.Tap(w, cluster.Nodes(), d)

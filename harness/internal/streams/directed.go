@@ -21,19 +21,13 @@ type directedDriver struct {
 	withdrawals sync.Map
 }
 
-// A finisher is a director that decides when its faults end, which may be after the time limit. Any other director is
-// cut off at that limit.
-type finisher interface {
-	Finished(fault.View) bool
-}
-
-// run carries out the director's moves until ctx ends, or until a [finisher] has finished. For any other director, it
+// run carries out the director's moves until ctx ends, or until a [fault.Finisher] has finished. For any other director, it
 // calls mayEnd at once. It holds a fault that has just taken effect for a moment longer, unless the whole run ends.
 func (d *directedDriver) run(ctx, whole context.Context, mayEnd func()) {
 	s := d.stream
 	s.randomized = true
 	director := d.spec.Direct()
-	f, finishes := director.(finisher)
+	f, finishes := director.(fault.Finisher)
 	if !finishes {
 		mayEnd()
 	}

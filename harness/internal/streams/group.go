@@ -123,7 +123,7 @@ func (g *Group) add(random uint64, drive func(*faultStream)) {
 	})
 }
 
-// AwaitUnfinished waits for the streams that may outlast the time limit: those with a series or a [finisher].
+// AwaitUnfinished waits for the streams that may outlast the time limit: those with a series or a [fault.Finisher].
 func (g *Group) AwaitUnfinished() { g.unfinished.Wait() }
 
 // Wait waits until all streams have ended and healed their faults, and returns the errors of the heals.

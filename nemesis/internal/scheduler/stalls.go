@@ -28,6 +28,8 @@ type withStalls struct {
 	probe *fault.Move
 }
 
+var _ fault.Finisher = (*withStalls)(nil)
+
 const (
 	// longestStall limits a stall in a cluster with long election timeouts.
 	longestStall = 3 * time.Second
