@@ -26,7 +26,19 @@ var ErrNotBegun = errors.New("the run did not start")
 
 // Run runs the test and writes its history to the run directory. Once the run has started, the history is worth
 // checking even if Run returns an error: if ctx ends, Run still heals all faults and completes the history. Run does
-// not check the history itself.
+// not check the history itself. It goes through these phases:
+//
+//  1. Launch. The [node.Fleet] starts one process for each node, as the [target.Target] specifies. The run waits until
+//     all members are ready and agree on a leader.
+//  2. Load. Each client asks the [workload.Workload] for a call, records its invocation, makes it, and records the
+//     outcome. Meanwhile each [fault.Stream], a [fault.Schedule] or an [Interactive] stream injects faults, confirms
+//     their effect, and heals them. An observer records what the nodes report and log, and a [LiveChecker] may end the
+//     load at the first violation.
+//  3. Heal. The remaining faults are healed, and the load continues for a moment.
+//  4. Recover. The run waits until the cluster serves again, and restarts nodes that have exited.
+//  5. Final. Clients make their last reads, and the states of the members are recorded for comparison.
+//
+// Faults are healed and nodes are stopped even if the run is cancelled or one of its goroutines panics.
 func Run(ctx context.Context, t *Test) (err error) {
 	if err := t.Validate(); err != nil {
 		return err

@@ -54,7 +54,8 @@ func (o Options) WithDefaults() Options {
 	return o
 }
 
-// Entry is one checker of a registry.
+// Entry is one checker of a registry. A checker has no optional interfaces: it declares its features here, and needs
+// only About and New.
 type Entry struct {
 	About string
 	// Members is the smallest cluster size for which the checker is useful, or 0 for any.
@@ -65,7 +66,8 @@ type Entry struct {
 	Live LivePart
 	// New returns the checker. model is empty, or one of Models.
 	New func(o Options, model string) Checker
-	// Facts describe the checker. Refine, if not nil, adapts them to a model; see [Entry.FactsFor].
+	// Facts describe the checker to reports. Without them, it judges clients and answers no question. Refine, if not
+	// nil, adapts them to a model; see [Entry.FactsFor].
 	Facts  Facts
 	Refine func(f Facts, model string, consistency serial.Model) Facts
 }

@@ -1,5 +1,4 @@
-// Package checking is the contract between checkers and the code that runs them or reports their results. It is meant
-// for users.
+// Package checking is the contract between checkers and the code that runs them or reports their results.
 //
 // # Writing a checker
 //

@@ -1,7 +1,5 @@
 // Package ddmin minimizes a failing input by delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating
 // Failure-Inducing Input", 2002).
-//
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package ddmin
 
 import (

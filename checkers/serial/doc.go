@@ -10,6 +10,4 @@
 //
 // A finding always proves a violation. The absence of a finding proves that the model holds, unless the search of step
 // 3 gave up; [Transactions.Loose] reports that.
-//
-// Users need only [Model], to choose a consistency model. The rest is frozen, and stays exported for compatibility.
 package serial

@@ -1,5 +1,5 @@
-// Package examples holds the files that are built into sunder, so that its demos and suites need no clone. It
-// is not meant for users, who name such a file with the prefix "example:".
+// Package examples holds the files that are built into sunder, so that its demos and suites need no clone. Users
+// name such a file with the prefix "example:".
 package examples
 
 import "embed"

@@ -1,5 +1,5 @@
 // Package clock skews the clocks of servers: each server's clock can run fast or slow, or be ahead or behind. The clock
-// of the machine does not change. Users need it only to give a fleet, or a server written in Go, such clocks.
+// of the machine does not change.
 //
 // The controller shares a page of memory with the server's process, and writes the clock's setting there. A server that
 // is written in Go is built with a modified runtime that reads the page; see [Overlay]. A server that is part of sunder

@@ -1,6 +1,6 @@
 // Package failpoint stops servers at failpoints: places in their code where a pause or a crash is most likely to leave
 // an unexpected state. It also counts which blocks of their code run, in a [Profile]. Package programs compiles a
-// [Process] into a server, and a [Client] sets traps in it. Users need it only to give a fleet failpoints.
+// [Process] into a server, and a [Client] sets traps in it.
 package failpoint
 
 import (

@@ -23,15 +23,4 @@
 //
 // Both are functions of seeded randomness and a [View], and never call a node. A director that is a [Finisher]
 // may go on after the time limit.
-//
-// # Field names
-//
-// Fields and JSON keys keep the names under which they were released:
-//
-//	Deeds     actions, or their kinds
-//	Takes     impact
-//	Lane      stream
-//	Aim       target selector, such as "leader"
-//	Shape     variant, such as "halves"
-//	Standing  active faults
 package fault

@@ -1,6 +1,4 @@
 // Package foreign makes text from outside sunder, such as a server's answer, safe to put into a message or a command.
-//
-// It is not meant for users. It is exported only because several top-level directories share it.
 package foreign
 
 import (

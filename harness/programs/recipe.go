@@ -1,5 +1,5 @@
 // Package programs builds the programs that nodes run, without a container registry: servers from the Go module proxy
-// or from a working tree, and sunder itself. Users need it only to add a target that is built from source.
+// or from a working tree, and sunder itself.
 package programs
 
 import (

@@ -1,6 +1,4 @@
 // Package prose formats numbers, times and lists for sentences.
-//
-// It is not meant for users. It is exported only because several top-level directories share it.
 package prose
 
 import (

@@ -1,6 +1,4 @@
 // Package wait sleeps, polls and retries until a context ends.
-//
-// It is not meant for users. It is exported only because several top-level directories share it.
 package wait
 
 import (

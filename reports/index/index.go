@@ -1,5 +1,4 @@
-// Package index renders the overview of many runs, and writes a suite's summaries for CI systems. It is not meant for
-// users.
+// Package index renders the overview of many runs, and writes a suite's summaries for CI systems.
 package index
 
 import (

@@ -1,5 +1,4 @@
 // Package reportstest has helpers for sunder's own tests of reports: synthetic histories, finished runs and a browser.
-// It is not meant for users.
 package reportstest
 
 import (

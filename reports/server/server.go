@@ -1,4 +1,4 @@
-// Package server implements 'sunder serve', which serves a directory of runs on loopback. It is not meant for users.
+// Package server implements 'sunder serve', which serves a directory of runs on loopback.
 package server
 
 import (

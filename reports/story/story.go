@@ -1,8 +1,6 @@
 // Package story explains the worst finding of a run with a headline and a few timed facts: the events of its proof, and
 // the faults, elections and protocol errors that preceded it. All facts come from the history. A story does not claim
 // that one event caused another, and it omits everything that began after the violation.
-//
-// Users need this package only to read the story in results.json.
 package story
 
 import (

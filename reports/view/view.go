@@ -1,4 +1,4 @@
-// Package view has the style sheet and the formatting helpers that all pages share. It is not meant for users.
+// Package view has the style sheet and the formatting helpers that all pages share.
 package view
 
 import (

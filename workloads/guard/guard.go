@@ -1,8 +1,6 @@
 // Package guard is the resource that a lock protects: a small server that clients write to while they hold the lock. It
 // logs every write, and can refuse writes with an outdated fencing token (Kleppmann, "How to do distributed locking",
 // 2016).
-//
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package guard
 
 import (

@@ -1,7 +1,5 @@
 // Package holder runs lock clients in a separate process, so that faults can pause, kill and partition them like
 // cluster members. The controller sends it calls, and it makes them as an application would, through any member.
-//
-// Users need only [Recipe]. The rest is frozen, and stays exported for compatibility.
 package holder
 
 import (

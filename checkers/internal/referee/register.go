@@ -1,8 +1,6 @@
 // Package referee verifies the results of the engines in package register. It replays a claimed linearization, and
 // passes a claimed violation to porcupine. It shares neither value IDs nor the register model with the engines, so a
 // bug in them cannot confirm itself.
-//
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package referee
 
 import "math"

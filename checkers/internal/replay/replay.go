@@ -19,8 +19,6 @@
 //
 // Refusals and keep-alives carry no revision, and leases and the compaction mark change without making one. They are
 // checked after the replay, against its changes and their possible times.
-//
-// The package is not meant for users. Its API is frozen, and stays exported for compatibility.
 package replay
 
 import (

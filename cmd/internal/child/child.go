@@ -1,6 +1,4 @@
 // Package child runs `sunder run` in a child process, so that the caller survives a crash, and reads its results.
-//
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package child
 
 import (

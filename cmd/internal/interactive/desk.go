@@ -1,7 +1,5 @@
 // Package interactive injects and heals faults in a running cluster on command, from a prompt or a socket. These manual
 // faults are recorded like any other.
-//
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package interactive
 
 import (

@@ -1,7 +1,5 @@
 // Package suite reads and runs suites, which are YAML files that list runs. Parsing is strict: anything unknown is an
 // error with its line. A run is just a command line here.
-//
-// The package is not meant for users. Its API is frozen, and stays exported for compatibility.
 package suite
 
 import (

@@ -1,7 +1,7 @@
 //go:build unix
 
 // Package process runs nodes as child processes of the controller, for the local and netns fleets. Nodes die with the
-// controller, however it ends. Users need it only to write a similar fleet.
+// controller, however it ends.
 package process
 
 import (

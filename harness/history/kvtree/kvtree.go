@@ -1,5 +1,5 @@
 // Package kvtree defines the requests and answers of a hierarchical key-value store with sessions, such as Consul's, as
-// the workload tree records them. Users need it only to run that workload on their own target.
+// the workload tree records them.
 //
 // Every request stays within one tree: the keys below a root such as "t0.3/". The key of a call begins with the root,
 // and the keys in requests and answers are relative to it.

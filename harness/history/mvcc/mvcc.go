@@ -1,6 +1,5 @@
 // Package mvcc defines how histories record the requests to a store with numbered revisions, such as etcd, and its
-// answers. It also contains a model of such a store, which computes the correct answers. Users need it only to run the
-// workloads kv and watch on their own target.
+// answers. It also contains a model of such a store, which computes the correct answers.
 //
 // The terms are those of etcd. Each transaction that changes something creates the next revision of the whole store.
 // Each key has the revision that created it, the revision that changed it last, and a version, which counts its changes

@@ -1,7 +1,7 @@
 // Package disk gives a node a disk that can fail. It is a FUSE file system that is mounted on a directory and passes
 // all calls on to that directory. It keeps the old content of whatever is overwritten until the change is synced, or
 // until Linux would have written it back anyway. Restoring the old content simulates a power failure, which shows
-// whether a server syncs its data. The package is not meant for users.
+// whether a server syncs its data.
 //
 // A sync is not passed on to the machine's real disk, because only simulated power failures matter here. Changes of
 // directories are undone only on request; see [Disk.KeepNames]. For sync(2) and syncfs(2), see

@@ -1,5 +1,5 @@
 // Package packets impairs the incoming links of one node with the kernel's packet rules, in the node's network
-// namespace, and counts their traffic. It is not meant for users.
+// namespace, and counts their traffic.
 package packets
 
 import "github.com/sunder-dev/sunder/harness/capability"

@@ -1,6 +1,5 @@
-// Package goals defines coverage goals: situations that a run should reach before a valid verdict means much, such
-// as a leader that is killed with writes in flight. It detects them in a history. It is not meant for users; reports
-// show its results.
+// Package goals defines coverage goals: situations that a run should reach before a valid verdict means much, such as a
+// leader that is killed with writes in flight. It detects them in a history.
 //
 // The goals are situations in which field studies and papers on consensus have found bugs: competing elections, deposed
 // leaders, nodes that come back. Each is a name and a predicate in one table.

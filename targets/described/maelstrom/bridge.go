@@ -1,5 +1,4 @@
-// Package maelstrom runs a program written for Maelstrom as a cluster member. It is not meant for users, who describe
-// such a program in a file of package described, and remains exported only for compatibility.
+// Package maelstrom runs a program written for Maelstrom as a cluster member.
 //
 // The program exchanges messages on its standard input and output. In Maelstrom, one process routes them for all nodes.
 // Here each node has a bridge that forwards them to the other bridges over TCP, so that links can be cut as in any

@@ -1,5 +1,4 @@
-// Package kvhttp is the client of the HTTP API that the built-in Raft, Paxos and Bully targets serve. It is not meant
-// for users, and remains exported only for compatibility.
+// Package kvhttp is the client of the HTTP API that the built-in Raft, Paxos and Bully targets serve.
 //
 //	GET  /kv/{key}                        -> 200 Reply, 404 Reply
 //	PUT  /kv/{key}     {"value": "v"}     -> 200 Reply

@@ -78,7 +78,6 @@ type Store func(context.Context, Request) Response
 
 // NewMux returns a mux that serves Get, Put and the operations in more. The caller may add routes of its own.
 func NewMux(f Format, s Store, more ...Op) *http.ServeMux {
-	// The compatibility gate finds routes only as string literals in calls of Handle or HandleFunc.
 	mux := http.NewServeMux()
 	mux.Handle("GET /kv/{key}", Handler(f, s, Get))
 	mux.Handle("PUT /kv/{key}", Handler(f, s, Put))

@@ -1,5 +1,4 @@
-// Package member runs a small protocol as a cluster member, for the targets bully and paxos. It is not meant for users,
-// and remains exported only for compatibility.
+// Package member runs a small protocol as a cluster member, for the targets bully and paxos.
 //
 // The protocol is a [Core], a state machine without I/O, clocks or goroutines. [Network] simulates a cluster of cores.
 // [Serve] runs one as a real process: it exchanges messages over TCP, serves clients over HTTP (package kvhttp), and

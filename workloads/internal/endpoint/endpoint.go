@@ -1,6 +1,4 @@
 // Package endpoint is the JSON-over-HTTP transport for calls to companions, the helper processes of a workload.
-//
-// It is not meant for users. Its API is frozen, and stays exported for compatibility.
 package endpoint
 
 import (

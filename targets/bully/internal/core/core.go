@@ -1,6 +1,5 @@
 // Package core implements the Bully algorithm (Garcia-Molina, Elections in a Distributed Computing System, IEEE
-// Transactions on Computers, 1982; Coulouris, Tanenbaum) for a key-value store. It is not meant for users, and remains
-// exported only for compatibility.
+// Transactions on Computers, 1982; Coulouris, Tanenbaum) for a key-value store.
 //
 // The leader serves reads and writes, and sends the changes to the other members. The algorithm assumes that messages
 // arrive in time and that a silent member is dead. A partition breaks that assumption, and each side elects its own

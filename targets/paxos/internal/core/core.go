@@ -1,5 +1,4 @@
 // Package core implements Multi-Paxos and single-decree Paxos (Lamport, Paxos Made Simple, 2001) for a key-value store.
-// It is not meant for users, and remains exported only for compatibility.
 //
 // In Multi-Paxos, one instance of Paxos decides each slot of a log. The leader runs phase 1 once for all slots, and
 // then needs only phase 2 for each command. Reads also go through the log. Planted bugs are switches beside the correct

@@ -1,5 +1,4 @@
-// Package core is the consensus protocol of the built-in Raft. It is not meant for users, who simulate Raft with
-// package sim, and remains exported only for compatibility.
+// Package core is the consensus protocol of the built-in Raft.
 //
 // It follows "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout, 2014; section numbers refer
 // to the extended version). From Ongaro's thesis it adds single-server membership changes (§4.1), pre-vote (§9.6),

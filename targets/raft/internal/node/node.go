@@ -1,5 +1,5 @@
 // Package node runs a member of the built-in Raft as a process. It adds a write-ahead log, a TCP transport and an HTTP
-// API to package core. It is not meant for users, and remains exported only for compatibility.
+// API to package core.
 package node
 
 import (
