@@ -17,7 +17,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness"
-	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -397,46 +396,6 @@ func TestALeaderlessCluster(t *testing.T) {
 		test.Target = harnesstest.Leaderless{Fake: fake}
 		_, _, err := run(t, t.Context(), test)
 		require.ErrorContains(t, err, "is not ready: it reaches no majority")
-	})
-}
-
-// The history records membership. Removed nodes are neither awaited nor read at the end, and quorums count only current
-// members.
-func TestMembersComeAndGo(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		fake := harnesstest.New(harnesstest.Mistakes{})
-		test := newTest(t, fake, "none")
-		test.Deeds = nemesis.Default().Deeds()
-		test.Deeds["remove"] = fault.ActionKind{
-			About: "take members out of the cluster, and end them",
-			Takes: func(d fault.Action) (history.Impact, error) { return history.Impact{}, nil },
-			Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
-				in.Saw("members", len(in.Members())-len(d.Nodes))
-				if err := in.SetMembers("n1", "n2", "n3"); err != nil {
-					return err
-				}
-				fake.Leave(d.Nodes...)
-				return nil // they do not come back
-			},
-		}
-		two := []string{"n4", "n5"}
-		test.Schedule = &fault.Schedule{Version: 1, Faults: []fault.Scheduled{
-			{At: fault.Duration(5 * time.Second), For: fault.Duration(time.Second), Fault: &fault.Fault{
-				Family: "members", Nodes: two, Deeds: []fault.Action{{Kind: "remove", Nodes: two}},
-			}},
-			{At: fault.Duration(10 * time.Second), For: fault.Duration(2 * time.Second), Fault: &fault.Fault{
-				Family: "kill", Nodes: []string{"n2"}, Deeds: []fault.Action{{Kind: "kill", Nodes: []string{"n2"}}},
-			}},
-		}}
-		h, results, err := run(t, t.Context(), test)
-		require.NoError(t, err)
-		for name, r := range results {
-			require.Equal(t, checking.Valid, r.Verdict, "%s: %s", name, r.Why)
-		}
-		n := h.Notes()
-		load, _ := n.Phase(history.PhaseLoad)
-		require.Equal(t, node.Names(5), n.MembersAt(load.From+4*time.Second))
-		require.Equal(t, node.Names(3), n.MembersAt(load.From+6*time.Second))
 	})
 }
 

@@ -20,9 +20,6 @@ import (
 // overloaded machine, a slow recovery is Unknown instead of Invalid. A member that is stuck is Invalid if it ran.
 type recovery struct{ checking.Options }
 
-// DefaultRecoverWithin is the default time within which a healed cluster must serve.
-const DefaultRecoverWithin = excuse.DefaultRecoverWithin
-
 // recordingDelay is how late the controller may record that the members agreed, since it inspects their containers
 // first.
 const recordingDelay = 10 * time.Second

@@ -20,8 +20,6 @@ var (
 	LateRenewal         = excuse.LateRenewal.Precondition()
 	ExpiryDuringRenewal = excuse.ExpiryDuringRenewal.Precondition()
 	ReusedLeaseID       = excuse.ReusedLeaseID.Precondition()
-	RacingHeartbeat     = excuse.RacingHeartbeat.Precondition()
-	RacingCandidacy     = excuse.RacingCandidacy.Precondition()
 	OutdatedSnapshot    = excuse.OutdatedSnapshot.Precondition()
 )
 

@@ -26,7 +26,7 @@ func FuzzTransactions(f *testing.F) {
 					require.NoError(t, h.Append(history.Event{Kind: kind, F: "txn", Value: value}))
 				}
 			}
-			txns, err := Read(&h)
+			txns, err := loadDefault(&h)
 			if err != nil {
 				return "", false
 			}

@@ -23,7 +23,7 @@ func (e *expiring) Err() error {
 
 // Only the search finds this violation. Wherever a limit stops the check, the result is an error, never a pass.
 func TestHittingALimitIsAnError(t *testing.T) {
-	txns, err := Read(historyOf(t,
+	txns, err := loadDefault(historyOf(t,
 		done("w 1 1, w 3 1", 0, 9), done("w 1 2, w 4 1", 0, 9), done("w 2 1, w 5 1", 0, 9), done("w 2 2, w 6 1", 0, 9),
 		done("g 1 1, g 5 1, g 6 1", 0, 9), done("g 1 2, g 5 1, g 6 1", 0, 9), done("g 2 1, g 3 1, g 4 1", 0, 9),
 		done("g 2 2, g 3 1, g 4 1", 0, 9)))

@@ -20,9 +20,6 @@ type Options struct {
 	Memory  uint64          // bytes that loading and checking may use, not counting the history; 0 means no limit
 }
 
-// Read is [Load] with the default options and no time limit.
-func Read(h *history.History) (*Transactions, error) { return Load(context.Background(), h, Options{}) }
-
 // Load reads the transactions of a history: calls whose values are lists of micro-operations, such as
 // [["append",3,7],["r",4,null]]. It returns an error if the history cannot be judged: a call is not a transaction, a
 // completion does not match its invocation, or a value is written to a key twice.

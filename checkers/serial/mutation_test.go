@@ -200,7 +200,7 @@ func TestMutationsAgreeWithOracle(t *testing.T) {
 		sim.mutate(r)
 		h := sim.history(t)
 		if sim.ambiguous() {
-			_, err := Read(h)
+			_, err := loadDefault(h)
 			require.ErrorContains(t, err, "write unique values", "seed %d", seed)
 			outcomes["unknown"]++
 			continue

@@ -90,6 +90,6 @@ func TestAnomaliesOfRegisters(t *testing.T) {
 func TestListsAndRegistersAreNotMixed(t *testing.T) {
 	h := &history.History{}
 	require.NoError(t, h.Append(history.Event{Kind: history.Invoke, F: "txn", Value: json.RawMessage(`[["w",1,2],["append",2,3]]`)}))
-	_, err := Read(h)
+	_, err := loadDefault(h)
 	require.ErrorContains(t, err, "must have only one of the two")
 }

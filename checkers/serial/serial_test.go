@@ -2,6 +2,7 @@ package serial
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -62,7 +63,7 @@ func historyOf(t testing.TB, all ...txnSpec) *history.History {
 }
 
 func find(t testing.TB, all ...txnSpec) *Finding {
-	txns, err := Read(historyOf(t, all...))
+	txns, err := loadDefault(historyOf(t, all...))
 	require.NoError(t, err)
 	f, err := Check(t.Context(), txns)
 	require.NoError(t, err)
@@ -133,7 +134,7 @@ func TestSessions(t *testing.T) {
 			require.NoError(t, h.Append(history.Event{At: time.Duration(i), Kind: kind, F: "txn", Value: json.RawMessage(text)}))
 		}
 	}
-	txns, err := Read(h)
+	txns, err := loadDefault(h)
 	require.NoError(t, err)
 	f, err := Check(t.Context(), txns)
 	require.NoError(t, err)
@@ -144,7 +145,7 @@ func TestMalformedTransactions(t *testing.T) {
 	for _, text := range []string{`7`, `[7]`, `[["x",1,2]]`, `[["append",1]]`, `[["append",1,2]`, `[["r",1,[1,]]]x`, `null`} {
 		h := &history.History{}
 		require.NoError(t, h.Append(history.Event{Kind: history.Invoke, F: "txn", Value: json.RawMessage(text)}))
-		_, err := Read(h)
+		_, err := loadDefault(h)
 		require.ErrorContains(t, err, "is not a transaction", text)
 	}
 }
@@ -164,10 +165,14 @@ func BenchmarkCheck(b *testing.B) {
 		require.NoError(b, h.Append(history.Event{At: time.Duration(10*i + 1), Process: i % 20, Kind: history.OK, F: "txn", Value: value}))
 	}
 	for b.Loop() {
-		txns, err := Read(h)
+		txns, err := loadDefault(h)
 		require.NoError(b, err)
 		f, err := Check(b.Context(), txns)
 		require.NoError(b, err)
 		require.Nil(b, f)
 	}
+}
+
+func loadDefault(h *history.History) (*Transactions, error) {
+	return Load(context.Background(), h, Options{})
 }

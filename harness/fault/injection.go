@@ -41,10 +41,6 @@ func (in *Injection) Members() []string { return in.impl().Members() }
 // Member returns a node as the other members know it.
 func (in *Injection) Member(name string) node.Member { return in.impl().Member(name) }
 
-// SetMembers records the members of the cluster. The run does not wait for other nodes, and faults do not select them.
-// An action that changes the membership calls it once the cluster has agreed to the change.
-func (in *Injection) SetMembers(nodes ...string) error { return in.impl().SetMembers(nodes...) }
-
 // Hold holds nodes in a state until the fault is healed. It fails if that changes none of the nodes, because they are
 // in the state already or have no process.
 func (in *Injection) Hold(ctx context.Context, s node.State, nodes ...string) error {

@@ -217,16 +217,6 @@ func (f *Fake) Reopen() {
 	f.Closed = false
 }
 
-// Leave removes nodes permanently. They count toward no majority, and do not answer.
-func (f *Fake) Leave(nodes ...string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.names = slices.DeleteFunc(slices.Clone(f.names), func(n string) bool { return slices.Contains(nodes, n) })
-	for _, name := range nodes {
-		f.nodes[name].broken = true
-	}
-}
-
 // Delays implements [node.LatencyMeter]. The latency of a link is exactly its injected delay.
 func (f *Fake) Delays(_ context.Context, links []node.Link) (map[node.Link]time.Duration, error) {
 	defer time.Sleep(f.Mistakes.SlowProbes)

@@ -174,13 +174,7 @@ func (d *Description) mostClients() int {
 	return 0
 }
 
-// Entry reads a description and returns the target's name and catalogue entry. Its roles cannot be built-in targets;
-// see [Builtins.Entry].
-func Entry(path string) (name string, e target.Entry, err error) {
-	return Builtins(nil).Entry(path)
-}
-
-// Entry is like the function [Entry], for a description whose roles may be these targets.
+// Entry reads a description, whose roles may be these targets, and returns the target's name and catalogue entry.
 func (b Builtins) Entry(path string) (name string, e target.Entry, err error) {
 	d, err := Read(path)
 	if err != nil {

@@ -168,7 +168,7 @@ func TestDescriptionsAreChecked(t *testing.T) {
 func TestEntries(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.yml")
 	require.NoError(t, os.WriteFile(path, []byte(strings.Replace(whole, "name: db\n", "", 1)), 0o644))
-	name, e, err := Entry(path)
+	name, e, err := Builtins(nil).Entry(path)
 	require.NoError(t, err)
 	require.Equal(t, "other", name)
 	require.True(t, e.Installed)

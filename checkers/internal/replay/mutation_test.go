@@ -214,7 +214,7 @@ func (g *generator) mutate() {
 }
 
 // replay replays the calls in the order of their invocations, as a history has them.
-func (g *generator) replay(t *testing.T) *Replay {
+func (g *generator) replay(t *testing.T) *listing {
 	calls := slices.SortedStableFunc(slices.Values(g.calls), func(a, b Call) int { return cmp.Compare(a.Begin, b.Begin) })
 	for i := range calls {
 		calls[i].Index, calls[i].Node = i, "n1"

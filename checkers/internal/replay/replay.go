@@ -33,20 +33,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
-// Change is the effect of one revision.
-type Change struct {
-	Revision int64
-	Events   mvcc.Events // sorted by key, each with the previous value
-	// By is the call that made it; its Index is -1 if a lease ended, or if another workload made it.
-	By Call
-	// Unsure reports that the change has another possible explanation.
-	Unsure bool
-}
-
 // Replay is the result of replaying a history.
 type Replay struct {
-	// Calls and Changes are set only by [Of].
-	Calls []Call
 	// Counts says how much was replayed.
 	Counts Counts
 	// Found is the first contradiction that is not mild; nil if there is none.
@@ -57,8 +45,6 @@ type Replay struct {
 	Undecided string
 	// Ambiguous says that it is undecided because too many changes were indeterminate, and not for want of time.
 	Ambiguous bool
-	// Changes are the replayed changes, from revision 2 on: Changes[i] made revision i+2.
-	Changes []Change
 	// Skipped counts the revisions that could not be replayed, because consecutive indeterminate writes had too many
 	// possible orders. Answers at these revisions are undecided.
 	Skipped int64
@@ -91,8 +77,8 @@ type Replay struct {
 	Excused, ExcusedWatches map[string]int
 
 	calls      []call
-	changes    []*change
-	crowded    bool // there were too many worlds to keep
+	changes    []*change // from revision 2 on
+	crowded    bool      // there were too many worlds to keep
 	conditions conditions
 	marks      markLimits
 	shown      map[string][]time.Duration // by node: when it first showed a revision, or a later one
@@ -114,15 +100,6 @@ const (
 // firstRevision is the revision of an empty store.
 const firstRevision = 1
 
-// Of is like [Check] without tolerated findings, but also lists the calls and the changes. That doubles the memory.
-func Of(ctx context.Context, h *history.History) (*Replay, error) {
-	r, err := Check(ctx, h, nil)
-	if err != nil {
-		return nil, err
-	}
-	return r.expanded(), nil
-}
-
 // Check replays a history. It returns an error if the history is malformed. tolerated, which may be nil, reports
 // whether a finding leaves the verdict valid. Such a finding may be listed without proof, and then says so.
 func Check(ctx context.Context, h *history.History, tolerated func(*Finding) bool) (*Replay, error) {
@@ -134,15 +111,6 @@ func Check(ctx context.Context, h *history.History, tolerated func(*Finding) boo
 	run.excuses, run.othersMade = excuse.For(h), foreignRevisions(h)
 	run.tolerated = tolerated
 	return decide(ctx, &index{own: calls}, run), nil
-}
-
-// expanded sets Calls and Changes.
-func (r *Replay) expanded() *Replay {
-	r.Calls = proof(r.calls...)
-	for _, c := range r.changes {
-		r.Changes = append(r.Changes, Change{Revision: c.Revision, Events: c.Events, By: c.By.expanded(), Unsure: c.Unsure})
-	}
-	return r
 }
 
 func countsOf(calls []call) Counts {

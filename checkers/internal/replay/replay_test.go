@@ -50,10 +50,35 @@ func written(t require.TestingT, calls []Call) *history.History {
 	return h
 }
 
-func replayOf(t require.TestingT, calls []Call) *Replay {
-	r, err := Of(context.Background(), written(t, calls))
+// Change is the effect of one revision.
+type Change struct {
+	Revision int64
+	Events   mvcc.Events // sorted by key, each with the previous value
+	// By is the call that made it; its Index is -1 if a lease ended, or if another workload made it.
+	By Call
+	// Unsure reports that the change has another possible explanation.
+	Unsure bool
+}
+
+// listing is a replay with its calls and changes. Changes[i] made revision i+2.
+type listing struct {
+	*Replay
+	Calls   []Call
+	Changes []Change
+}
+
+func (r *Replay) expanded() *listing {
+	l := &listing{Replay: r, Calls: proof(r.calls...)}
+	for _, c := range r.changes {
+		l.Changes = append(l.Changes, Change{Revision: c.Revision, Events: c.Events, By: c.By.expanded(), Unsure: c.Unsure})
+	}
+	return l
+}
+
+func replayOf(t require.TestingT, calls []Call) *listing {
+	r, err := Check(context.Background(), written(t, calls), nil)
 	require.NoError(t, err)
-	return r
+	return r.expanded()
 }
 
 // indexOf returns the input of a replay. It copies the requests and results, which tests go on to change.
@@ -75,11 +100,11 @@ func (c Call) compact() call {
 func (c Call) ordered() bool       { return c.compact().ordered() }
 func (c Call) readRevision() int64 { return c.compact().readRevision() }
 
-func replay(ctx context.Context, calls []Call, run conditions) *Replay {
+func replay(ctx context.Context, calls []Call, run conditions) *listing {
 	return decide(ctx, indexOf(calls), run).expanded()
 }
 
-func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *Replay {
+func replayWith(ctx context.Context, calls []Call, run conditions, s strategy) *listing {
 	return attempt(ctx, indexOf(calls), run, s).expanded()
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // sentRightly returns a correct store's messages to a watch: one per revision, and a final bookmark.
-func sentRightly(r *Replay, w *mvcc.Watch, created, until int64) *mvcc.Watched {
+func sentRightly(r *listing, w *mvcc.Watch, created, until int64) *mvcc.Watched {
 	sent := &mvcc.Watched{Created: created}
 	from := w.From
 	if from == 0 {
@@ -392,7 +392,7 @@ func TestCorrectWatchesWithIndeterminateWrites(t *testing.T) {
 	events := 0
 	for seed := range uint64(300) {
 		s := simulate(seed, 3, 200, 0.25)
-		truth := &Replay{}
+		truth := &listing{}
 		for at := int64(firstRevision + 1); at < int64(len(s.past)); at++ {
 			truth.Changes = append(truth.Changes, Change{Revision: at, Events: eventsOf(s.past[at-1].All(), s.past[at].All(), at)})
 		}

@@ -14,7 +14,7 @@ type world struct {
 	deviations findings // known bugs that the answers so far need in this world
 }
 
-// change is a [Change] in a linked list, the newest first. Worlds share their common prefix.
+// change is the effect of one revision, in a linked list, the newest first. Worlds share their common prefix.
 type change struct {
 	Revision int64
 	Events   mvcc.Events

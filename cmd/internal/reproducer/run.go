@@ -12,7 +12,6 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
-	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
@@ -174,16 +173,6 @@ func (r *Run) Seeded(flags Flags) Reproducer {
 func (r *Run) Ways(seeded Reproducer) []Reproducer {
 	replays := seeded.replaying(r.round)
 	return append([]Reproducer{seeded}, replays[:min(1, len(replays))]...)
-}
-
-// Replays returns reproducers that repeat the last few, and then all, of the faults that a history has until some time
-// of its load, or until its end if that is 0.
-func (r Reproducer) Replays(h *history.History, until time.Duration) ([]Reproducer, error) {
-	if _, err := fault.ScheduleOf(h); err != nil {
-		return nil, err
-	}
-	load, _ := h.Notes().Phase(history.PhaseLoad)
-	return r.replaying(roundOf(h, load.From+cmp.Or(until, h.End()), nil)), nil
 }
 
 func (r Reproducer) replaying(recorded round) (all []Reproducer) {

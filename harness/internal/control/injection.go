@@ -38,11 +38,6 @@ func (in *Injection) Fleet() node.Fleet { return in.cluster.Fleet }
 // Target returns the system under test.
 func (in *Injection) Target() target.Target { return in.cluster.Target }
 
-// SetMembers implements fault.Injection.SetMembers.
-func (in *Injection) SetMembers(nodes ...string) error {
-	return in.cluster.members.update(func([]string) []string { return nodes })
-}
-
 // Members returns the current members of the cluster.
 func (in *Injection) Members() []string { return in.cluster.Members() }
 

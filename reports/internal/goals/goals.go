@@ -31,14 +31,6 @@ type Reach struct {
 	Unseen bool `json:"unseen,omitempty"`
 }
 
-// Names returns the names of all goals.
-func Names() (names []string) {
-	for _, w := range all {
-		names = append(names, w.Name)
-	}
-	return names
-}
-
 // tracker counts the goals that a sequence of events reaches.
 type tracker struct {
 	state state

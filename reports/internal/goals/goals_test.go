@@ -184,7 +184,11 @@ func TestCoverageGoals(t *testing.T) {
 		})
 		tested = append(tested, name)
 	}
-	require.ElementsMatch(t, Names(), tested)
+	var names []string
+	for _, g := range all {
+		names = append(names, g.Name)
+	}
+	require.ElementsMatch(t, names, tested)
 }
 
 func TestResult(t *testing.T) {
