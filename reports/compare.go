@@ -27,8 +27,6 @@ type Figure struct {
 	// Caveat qualifies the values. Incomparable says that they were not measured alike, or that one is missing.
 	Caveat       string `json:"caveat,omitempty"`
 	Incomparable bool   `json:"incomparable,omitempty"`
-	// Superseded marks a figure that is kept only for programs that read it.
-	Superseded bool `json:"superseded,omitempty"`
 }
 
 // leastNoise is the number of runs needed to estimate the noise.
@@ -40,9 +38,6 @@ func (f Figure) HasNoise() bool { return f.Runs >= leastNoise }
 // Beyond reports whether the two runs differ by more than two standard deviations.
 func (f Figure) Beyond() bool { return f.HasNoise() && math.Abs(f.B-f.A) > 2*f.Noise }
 
-// supersededFigure leaves out the slowest failovers.
-const supersededFigure = "a new leader after a fault"
-
 // figures are the measurements that [Compare] compares.
 var figures = []struct {
 	name, unit string
@@ -53,7 +48,6 @@ var figures = []struct {
 	{"operations per second", "/s", func(s Summary) float64 { return s.Rate }},
 	{"99th percentile of latency", "s", func(s Summary) float64 { return s.P99.Seconds() }},
 	{"faults", "", func(s Summary) float64 { return float64(s.Faults) }},
-	{supersededFigure, "s", func(s Summary) float64 { return s.NewLeader.Seconds() }},
 	{"a success after a fault", "s", func(s Summary) float64 { return s.Availability.AfterFault.Median.Seconds() }},
 	{"a success after a heal", "s", func(s Summary) float64 { return s.Availability.AfterHeal.Median.Seconds() }},
 	{"longest time without a success", "s", func(s Summary) float64 { return s.Availability.Longest.Seconds() }},
@@ -110,7 +104,6 @@ func compareRuns(a, b []Summary, sides [][]Summary) (all []Figure) {
 	for _, f := range figures {
 		figure := Figure{Name: f.name, Unit: f.unit, A: mean(a, f.of), B: mean(b, f.of)}
 		figure.estimateNoise(sides, f.of)
-		figure.Superseded = f.name == supersededFigure
 		all = append(all, figure)
 	}
 	return append(all,

@@ -100,9 +100,6 @@ type Summary struct {
 	Rate float64 `json:"rate"`
 	// P99 is the 99th percentile of the latency of successful calls.
 	P99 time.Duration `json:"p99_ns"`
-	// NewLeader is the median time from a fault to the first claim of a new term, for faults during which a new leader
-	// was elected. The failover time is in Failovers. In Go, see [Summary.Failover].
-	NewLeader time.Duration `json:"new_leader_ns"`
 	// Check is the time that the checkers took, added up.
 	Check time.Duration `json:"check_ns"`
 	// Failovers has the failover time and the downtime: first of all faults together, then of each family. It is nil if
@@ -120,8 +117,7 @@ type Summary struct {
 	Totals *Totals `json:"totals,omitempty"`
 }
 
-// Failover returns the failover time over all faults. It is zero if no election was measured, or if the summary is from
-// a release that recorded no samples, and that therefore left out the slowest.
+// Failover returns the failover time over all faults. It is zero if no election was measured.
 func (s Summary) Failover() liveness.Distribution {
 	if len(s.FailoverSamples) == 0 || len(s.Failovers) == 0 || s.Failovers[0].NewLeader.N == s.Failovers[0].Unfinished {
 		return liveness.Distribution{}
@@ -325,7 +321,6 @@ func (r Run) addFaults(s *Summary, t history.Test) {
 	s.Maintenance, _ = countFaults(faults, true)
 
 	s.Availability = r.availability()
-	s.NewLeader = s.Availability.NewLeader.Median
 	s.Failovers = liveness.Failovers(r.History)
 	s.FailoverSamples = liveness.FailoverSamples(r.History)
 	s.TimingCaveat = liveness.TimingCaveat(t)

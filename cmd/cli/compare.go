@@ -106,8 +106,6 @@ func printFigures(w io.Writer, figures []reports.Figure) {
 			varies += "  ! more than the usual variation"
 		}
 		switch {
-		case f.Superseded:
-			continue
 		case f.Incomparable:
 			change, varies = "", "not comparable: "+console.EscapeLine(f.Caveat)
 		case f.Caveat != "":

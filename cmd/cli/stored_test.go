@@ -62,6 +62,7 @@ func requireWhole(t *testing.T, written []byte, read any) {
 	require.NoError(t, err)
 	lost, err := stored.Lost(written, rewritten)
 	require.NoError(t, err)
+	lost = slices.DeleteFunc(lost, func(path string) bool { return path == ".summary.new_leader_ns" }) // it was removed
 	require.Empty(t, lost, "%T drops or changes these fields", read)
 }
 
