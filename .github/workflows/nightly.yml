@@ -177,7 +177,7 @@ jobs:
           SEED: ${{ inputs.seed || github.run_number }}
         run: |
           seed=$(.github/seed "$SEED")
-          bin/sunder score --seeds 2 --seed "$((1000 + 2 * seed))" --right 20 --shard '${{ matrix.shard }}/4' \
+          bin/sunder score --seeds 2 --seed "$((1000 + 2 * seed))" --control-runs 20 --shard '${{ matrix.shard }}/4' \
             --time-budget 100m -o 'score-${{ matrix.shard }}'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: always()

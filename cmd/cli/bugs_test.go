@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,23 +45,10 @@ func TestEveryBugHasAReproductionCommand(t *testing.T) {
 	}
 }
 
-// The sealed half of the benchmark is the one that the seed selects. None of it is held out any more.
-func TestSealedBugsAreChosenBySeed(t *testing.T) {
-	targets := Default().targets()
-	var names, sealed []string
-	for _, b := range targets.Bugs() { // sorted by name
-		if b.InBenchmark() {
-			names = append(names, b.Name)
-		}
-		if b.Sealed() {
-			sealed = append(sealed, b.Name)
-		}
-	}
-	require.Len(t, names, 20)
-	rand.New(rand.NewPCG(52, 0)).Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
-	tuned := []string{"consul-barrier-ends-duties", "consul-log-kept-after-snapshot", "consul-transfer-never-ends"}
-	require.ElementsMatch(t, names[:len(names)/2], append(sealed, tuned...), "the search was changed with these in view")
-	require.False(t, slices.ContainsFunc(targets.Bugs(), func(b targetset.Bug) bool { return b.InBenchmark() && b.HeldOut }))
+func TestTheBenchmarkHasNoHeldOutBugs(t *testing.T) {
+	benchmark := slices.DeleteFunc(Default().targets().Bugs(), func(b targetset.Bug) bool { return !b.InBenchmark() })
+	require.Len(t, benchmark, 20)
+	require.False(t, slices.ContainsFunc(benchmark, func(b targetset.Bug) bool { return b.HeldOut }))
 }
 
 // leastSeeds is how many seeds a search tries before it gives up. Most bugs need a race, which one run may not win.

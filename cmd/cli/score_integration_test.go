@@ -33,7 +33,7 @@ func statusesOf(runs []score.Run) map[string]score.Status {
 func TestAScoreFindsABug(t *testing.T) {
 	clitest.Parallel(t)
 	out := t.TempDir()
-	stdout := requireExit(t, child.Valid, scoreWithoutFaults(out, "--bugs cas-unchecked --right 0 --time-limit 3m")...)
+	stdout := requireExit(t, child.Valid, scoreWithoutFaults(out, "--bugs cas-unchecked --control-runs 0 --time-limit 3m")...)
 	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
 	s, err := score.Read(out)
 	require.NoError(t, err)
@@ -43,7 +43,7 @@ func TestAScoreFindsABug(t *testing.T) {
 func TestScore(t *testing.T) {
 	clitest.Parallel(t)
 	out := t.TempDir()
-	args := scoreWithoutFaults(out, "--bugs forget-vote --right 1 --time-limit 2s")
+	args := scoreWithoutFaults(out, "--bugs forget-vote --control-runs 1 --time-limit 2s")
 	code, stdout, stderr := typed(t, args...)
 	require.Equal(t, child.Valid, code, "%s%s", stdout, stderr)
 	require.Contains(t, stderr, "the score will not record sunder's commit", "a test binary does not know its own")

@@ -59,8 +59,7 @@ func TestScoreOfParts(t *testing.T) {
 		},
 		"a run without verdict": {[]string{savedScore(t, "", score.Broken, 1, 1)}, child.Invalid, "1 errors"},
 		"a missing part":        {[]string{t.TempDir()}, child.Usage, "no such file"},
-		"an unknown bug":        {[]string{"--bugs", "beetle"}, child.Usage, `--bugs: "beetle" is not all, tuned, heldout`},
-		"an empty group":        {[]string{"--bugs", "sealed"}, child.Usage, "raft has no sealed bugs"},
+		"an unknown bug":        {[]string{"--bugs", "beetle"}, child.Usage, `--bugs: "beetle" is not all, tuned, held-out`},
 		"no seeds":              {[]string{"--seeds", "0"}, child.Usage, "--seeds must be at least 1"},
 		"an unknown profile":    {[]string{"--profile", "calm"}, child.Usage, `unknown profile "calm"`},
 	} {
@@ -74,11 +73,11 @@ func TestScoreOfParts(t *testing.T) {
 
 // The benchmark is planned only on request.
 func TestScoreGroupsOfBugs(t *testing.T) {
-	for group, want := range map[string]int{"all": 39, "tuned": 36, "held-out": 3, "sealed": 7, "unsealed": 13} {
+	for group, want := range map[string]int{"all": 39, "tuned": 36, "held-out": 3} {
 		planned := 0
 		for _, target := range []string{"etcd", "consul"} {
 			f := app{Catalogue: Default()}.scoreFlags()
-			args := []string{"--target", target, "--bugs", group, "--seeds", "1", "--right", "0"}
+			args := []string{"--target", target, "--bugs", group, "--seeds", "1", "--control-runs", "0"}
 			require.NoError(t, f.Command().Flags().Parse(args))
 			cells, _, err := f.Plan()
 			require.NoError(t, err)

@@ -52,10 +52,7 @@ type Flags struct {
 const (
 	bugsAll     = "all"
 	bugsTuned   = "tuned"
-	bugsHeldOut = "heldout"
-	// The halves of the benchmark, which are not part of the other groups.
-	bugsSealed   = "sealed"
-	bugsUnsealed = "unsealed"
+	bugsHeldOut = "held-out"
 )
 
 // Command returns the command, whose flags set f.
@@ -92,16 +89,12 @@ A damaged file also gives 1, until you remove it. Otherwise the exit code is 0.`
 	flags := cmd.Flags()
 	flags.StringVar(&f.target, "target", "raft", "target in which to plant the bugs")
 	flags.StringVar(&f.bugs, "bugs", bugsAll,
-		"bugs to plant: all, tuned, heldout or held-out (not used for tuning the defaults), sealed or unsealed "+
-			"(undone upstream fixes, which the other groups omit), or a list of names")
+		"bugs to plant: all, tuned, held-out (not used for tuning the defaults), or a list of names")
 	flags.StringArrayVar(&f.profiles, "profile", []string{sunder.DefaultProfile},
 		"`profile` of the runs, optionally followed by flags of 'sunder run'; may be repeated; "+
 			"with search, each run is a whole 'sunder search'")
 	flags.IntVar(&f.seeds, "seeds", 6, "runs for each bug and profile")
-	flags.IntVar(&f.controls, "control-runs", -1,
-		"runs without a bug for each profile; -1 means as many as with a bug; --right is an alias")
-	flags.IntVar(&f.controls, "right", -1, "alias of --control-runs")
-	flags.Lookup("right").Hidden = true
+	flags.IntVar(&f.controls, "control-runs", -1, "runs without a bug for each profile; -1 means as many as with a bug")
 	flags.Uint64Var(&f.seed, "seed", 1, "first seed; each bug adds its own offset")
 	flags.DurationVar(&f.limit, "time-limit", time.Minute, "time limit of each run")
 	flags.StringVar(&f.shard, "shard", "1/1", cmdline.ShardUsage)
@@ -291,9 +284,6 @@ func (f *Flags) Plan() (cells []Cell, former *score.Score, err error) {
 
 // choose returns the bugs that --bugs selects.
 func (f *Flags) choose() (cells []Cell, err error) {
-	if f.bugs == "held-out" {
-		f.bugs = bugsHeldOut
-	}
 	names := strings.Split(f.bugs, ",")
 	for _, b := range f.Bugs() {
 		if b.Target != f.target {
@@ -303,13 +293,10 @@ func (f *Flags) choose() (cells []Cell, err error) {
 			cells = append(cells, Cell{Target: b.Target, Bug: b.Name, HeldOut: b.HeldOut, Reports: len(b.Edits) > 0})
 		}
 	}
-	groups := []string{bugsAll, bugsTuned, bugsHeldOut, bugsSealed, bugsUnsealed}
+	groups := []string{bugsAll, bugsTuned, bugsHeldOut}
 	if !slices.Contains(groups, f.bugs) && len(cells) != len(names) {
 		return nil, fmt.Errorf("%q is not %s, or a list of bugs of %s; 'sunder list bugs' has their names",
 			f.bugs, strings.Join(groups, ", "), f.target)
-	}
-	if len(cells) == 0 && (f.bugs == bugsSealed || f.bugs == bugsUnsealed) {
-		return nil, fmt.Errorf("%s has no %s bugs", f.target, f.bugs)
 	}
 	if len(cells) == 0 {
 		return nil, fmt.Errorf("no bugs can be planted in %s", f.target)
@@ -320,10 +307,6 @@ func (f *Flags) choose() (cells []Cell, err error) {
 // groupsOf returns the values of --bugs that select a bug without naming it.
 func groupsOf(b targetset.Bug) []string {
 	switch {
-	case b.Sealed():
-		return []string{bugsSealed}
-	case b.InBenchmark():
-		return []string{bugsUnsealed}
 	case b.NotByDefault:
 		return nil
 	case b.HeldOut:

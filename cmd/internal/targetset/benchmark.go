@@ -38,13 +38,3 @@ var afterBenchmark = []string{
 	"consul-expiry-not-retried", "consul-follower-counted-twice", "consul-wait-outlives-store",
 	"etcd-snapshot-failure-ignored", "etcd-vote-not-synced", "etcd-watch-dropped-silently",
 }
-
-// sealed are the bugs that release 28faadf8 had kept for a blind test, out of a half that a seeded shuffle chose.
-var sealed = []string{
-	"consul-leader-loops-overlap", "consul-snapshot-left-unread", "consul-snapshot-not-synced",
-	"etcd-append-after-compaction", "etcd-learner-never-votes", "etcd-progress-requests-ignored", "etcd-slow-txn-panics",
-}
-
-// Sealed reports whether "--bugs sealed" selects the bug. The search has been tuned on these too, so they are not held
-// out.
-func (b Bug) Sealed() bool { return slices.Contains(sealed, b.Name) }
