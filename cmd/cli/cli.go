@@ -50,25 +50,19 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 	}()
 
 	secret.Find(strings.Join(args, "\n")) // a usage error may quote them
-	runDir, declared := cutRunDir(args)
-	a := app{Catalogue: c, args: args, runDir: runDir}
+	a := app{Catalogue: c, args: args}
 	root := a.newRoot()
 	if !startedBySunder() {
-		for _, warning := range cmdline.Surprises(root, a.newRoot, declared) {
+		for _, warning := range cmdline.Surprises(root, a.newRoot, args) {
 			fmt.Fprintln(stderr, "warning:", secret.Mask(warning))
 		}
 	}
-	root.SetArgs(declared)
+	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 
-	var err error
-	if runDir == "" {
-		err = root.ExecuteContext(ctx)
-		defer a.reportNotStarted(ctx, declared, err, stderr) // after the error is printed
-	} else {
-		err = asChild(ctx, runDir, stdout, root.ExecuteContext)
-	}
+	err := root.ExecuteContext(ctx)
+	defer a.reportNotStarted(ctx, args, err, stderr) // after the error is printed
 	return exitCode(err, stdout, stderr)
 }
 
@@ -129,8 +123,7 @@ func verdictError(v checking.Verdict) error {
 // app holds what all commands share.
 type app struct {
 	Catalogue
-	args   []string // of the whole command line
-	runDir string   // the run directory that a parent process has assigned, or ""
+	args []string // of the whole command line
 }
 
 func (a app) scoreFlags() *score.Flags {

@@ -48,9 +48,19 @@ fix how calls and faults interleave, so a repeated run can miss the bug.`,
   sunder run --schedule runs/latest     # replay the faults of the last run
   sunder run --target ./mydb.yaml       # test a system of your own`,
 		Args: a.noRunArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.runDir == "" {
+				return f.run(cmd)
+			}
+			return asChild(cmd.Context(), f.runDir, cmd.OutOrStdout(), func(ctx context.Context) error {
+				cmd.SetContext(ctx)
+				return f.run(cmd)
+			})
+		},
 	}
 	f.declare(cmd.Flags())
+	cmd.Flags().StringVar(&f.runDir, child.DirFlag, "", "empty directory for the run (used by child processes)")
+	cmd.Flags().Lookup(child.DirFlag).Hidden = true
 	cmd.SetUsageFunc(f.usage)
 	return cmd
 }

@@ -3,32 +3,12 @@ package cli
 import (
 	"context"
 	"io"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
-
-// cutRunDir returns the directory that child.RunIn has assigned to this process, or "", and the other arguments.
-//
-// The flag --dir is recognized by its place and is not declared. It therefore reaches no recorded command and no suite
-// file, and an entry of a user's catalogue can have an option of the same name.
-func cutRunDir(args []string) (dir string, rest []string) {
-	const place = 4
-	if len(args) <= place {
-		return "", args
-	}
-
-	dir, isDir := strings.CutPrefix(args[place], "--dir=")
-	if !isDir || !slices.Equal(args[:place], []string{"run", "--quiet", "--out", filepath.Dir(dir)}) {
-		return "", args
-	}
-	return dir, slices.Concat(args[:place], args[place+1:])
-}
 
 // parentPoll is how often a child looks whether its parent is alive.
 const parentPoll = 50 * time.Millisecond

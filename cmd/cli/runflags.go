@@ -25,6 +25,7 @@ type runFlags struct {
 	spec           spec.Spec
 	check          checkflags.Flags
 	out            string
+	runDir         string // the run directory that a parent process has assigned, or ""
 	quiet, verbose bool
 	dryRun         bool
 	format         cmdline.Format
@@ -43,7 +44,6 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.StringVar(&f.spec.Lesson, "lesson", "", "text for the top of the report, such as why a control must fail")
 	f.format.Add(flags)
 	f.spec.Parts = f.parts(flags)
-	f.spec.DeclareLate()
 }
 
 // plan turns the parsed flags into a test. Its errors are usage errors. The caller closes its target.

@@ -38,7 +38,7 @@ func TestAChildEndsInOrder(t *testing.T) {
 			}
 			clitest.Parallel(t)
 			dir := t.TempDir()
-			args := []string{"run", "--quiet", "--out", filepath.Dir(dir), "--dir=" + dir, "--fleet", c.fleet}
+			args := []string{"run", "--quiet", "--out", filepath.Dir(dir), "--run-dir=" + dir, "--fleet", c.fleet}
 			args = append(args, strings.Fields("--profile fixed --nodes 1 --nemesis none --rate 200 --time-limit 10m")...)
 			cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -62,7 +62,7 @@ func TestAChildEndsInOrder(t *testing.T) {
 
 			summary, err := reports.ReadSummary(dir)
 			require.NoError(t, err)
-			require.NotContains(t, summary.Command, "--dir")
+			require.NotContains(t, summary.Command, "--run-dir")
 			require.FileExists(t, filepath.Join(dir, reports.HTMLFile))
 			require.NoFileExists(t, filepath.Join(dir, "..", "index.html"))
 			require.Error(t, cmd.Wait())

@@ -52,12 +52,15 @@ func Run(ctx context.Context, program, out string, args []string) (end Ended, er
 	return run(ctx, program, out, "", args)
 }
 
+// DirFlag is the hidden flag with which [RunIn] assigns a directory to a run.
+const DirFlag = "run-dir"
+
 // RunIn is like [Run], but the run uses dir, an empty directory, and its results are read however it ended. The run
 // holds a lock (flock) of dir while it may write there, and writes no index. If the caller dies, the run ends as if it
 // were interrupted. A run that cannot start its fleet removes dir.
 func RunIn(ctx context.Context, program, dir string, args []string) (Ended, error) {
 	dir = filepath.Clean(dir)
-	return run(ctx, program, filepath.Dir(dir), filepath.Base(dir), append([]string{"--dir=" + dir}, args...))
+	return run(ctx, program, filepath.Dir(dir), filepath.Base(dir), append([]string{"--" + DirFlag + "=" + dir}, args...))
 }
 
 // run runs the child. name is that of its directory in out, or "" if the child chooses and prints it.

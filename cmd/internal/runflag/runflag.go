@@ -1,8 +1,8 @@
 // Package runflag says what each flag of 'sunder run' means.
 //
-// The meanings are a table, and not annotations of a flag set, because the exported packages suite and shrink need
-// them without a catalogue from which to declare the flags. The option of a target, fleet or workload needs no row: it
-// is then a part of the server.
+// The meanings are a table, and not annotations of a flag set, because suites, reproducers and records need them
+// without a catalogue from which to declare the flags. The option of a target, fleet or workload needs no row: it is
+// then a part of the server.
 package runflag
 
 import (
@@ -73,7 +73,8 @@ var table = map[string]Meaning{
 
 	"check-memory check-timeout engine no-tap": Checking,
 	"expect fail-fast fail-fast-on profile":    NotStored,
-	"dry-run format out quiet pinned-source":   Output | NotStored,
+	"dry-run format out quiet":                 Output | NotStored,
+	"pinned-source run-dir":                    Output | NotStored,
 	"detach lesson verbose":                    Output,
 }
 

@@ -67,6 +67,14 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
 			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
 	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+	flags.StringVar(&s.FailFastOn, "fail-fast-on", "",
+		"stop the load at the first violation that this `checker` finds, and at no other")
+	flags.StringVar(&s.Source, "source", "", "build etcd or Consul from the working tree in this `directory`; "+
+		"among several versions it is called source, as in etcd@v3.7.5,source")
+	flags.StringVar(&s.pinned, PinFlag, "", "version and snapshot of the source (used by child processes)")
+	flags.Lookup(PinFlag).Hidden = true
+	flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
+		"least tried, and the history records the failpoints that were passed; the file is only read")
 }
 
 // pairsValue is a map of package pflag that refuses the lines which that would drop.
@@ -78,21 +86,4 @@ func (v pairsValue) Set(text string) error {
 		return err
 	}
 	return v.Value.Set(text)
-}
-
-// DeclareLate declares the flags that are younger than the catalogue, after its options: a user's entry may have taken
-// their names.
-func (s *Spec) DeclareLate() {
-	if s.flags.Lookup("source") == nil {
-		s.flags.StringVar(&s.Source, "source", "", "build etcd or Consul from the working tree in this `directory`; "+
-			"among several versions it is called source, as in etcd@v3.7.5,source")
-	}
-	s.flags.StringVar(&s.FailFastOn, "fail-fast-on", "",
-		"stop the load at the first violation that this `checker` finds, and at no other")
-	s.flags.StringVar(&s.pinned, PinFlag, "", "version and snapshot of the source (used by child processes)")
-	s.flags.Lookup(PinFlag).Hidden = true
-	if s.flags.Lookup("ledger") == nil {
-		s.flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
-			"least tried, and the history records the failpoints that were passed; the file is only read")
-	}
 }

@@ -72,7 +72,7 @@ func (s *Spec) variant(system Target) map[string]string {
 func optionsOf(flags *pflag.FlagSet) map[string]string {
 	all := map[string]string{}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		if flag.Name != "help" && flag.Name != "verbose" && flag.Name != "lesson" && flag.Name != PinFlag {
+		if !slices.Contains([]string{"help", "verbose", "lesson", PinFlag, child.DirFlag}, flag.Name) {
 			all[flag.Name] = FlagValue(flag)
 		}
 	})

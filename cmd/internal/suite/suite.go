@@ -321,7 +321,7 @@ func (e entry) cells(
 	if saysValid && flags["bug"] != "" {
 		return nil, ".expect", errors.New("a run with a planted bug is never valid; expect invalid")
 	}
-	for _, reserved := range []string{"target", "fleet", "workload", "nemesis", "seed", "out", "format", "expect"} {
+	for reserved := range strings.FieldsSeq("target fleet workload nemesis seed out run-dir format expect") {
 		if _, ok := flags[reserved]; ok {
 			return nil, ".flags", fmt.Errorf(
 				"%s is not allowed among the flags of a suite: it is a separate field, or the suite sets it", reserved)
