@@ -69,6 +69,9 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 		return nil, err
 	}
 	document, path := compact.Bytes(), "faults"
+	if err := history.CheckVersion(history.VersionOf(document, "version"), fault.ScheduleVersion); err != nil {
+		return nil, err
+	}
 	var reproducer struct{ Finding, Schedule json.RawMessage }
 	isReproducer := json.Unmarshal(document, &reproducer) == nil && reproducer.Finding != nil
 	if isReproducer {

@@ -241,11 +241,10 @@ func readRun(dir, name string, s foundSuite) (Found, error) {
 
 // deadRun describes a run without results, whose controller was killed or is still running.
 func deadRun(dir string, run Found) (Found, error) {
-	b, err := os.ReadFile(filepath.Join(dir, history.TestFile))
-	if err != nil {
+	t, err := history.ReadTest(dir)
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return run, errNoRun
 	}
-	t, err := checking.Decode[history.Test](b)
 	if err != nil {
 		return run, err
 	}

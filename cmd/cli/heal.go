@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -55,11 +53,7 @@ func attachFileOf(path string) (string, error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return path, err
 	}
-	var test history.Test
-	text, err := os.ReadFile(filepath.Join(path, history.TestFile))
-	if err == nil {
-		err = json.Unmarshal(text, &test)
-	}
+	test, err := history.ReadTest(path)
 	if err == nil && !test.Attached {
 		err = fmt.Errorf("%s did not attach to a running cluster; 'sunder clean' removes containers", path)
 	}

@@ -1,8 +1,12 @@
 package history
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 )
@@ -28,6 +32,20 @@ func ReadDir(dir string) (h *History, warning string, err error) {
 		}
 	}
 	return h, warning, err
+}
+
+// ReadTest reads the settings of the run in a directory, without its history.
+func ReadTest(dir string) (t Test, err error) {
+	path := filepath.Join(dir, TestFile)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return t, err
+	}
+	if err := cmp.Or(CheckVersion(VersionOf(text, "version"), formatVersion), json.Unmarshal(text, &t)); err != nil {
+		return Test{}, fmt.Errorf("%s: %w", path, err)
+	}
+	t.migrate()
+	return t, nil
 }
 
 // Timestamp matches the time in a line of a node's log: RFC 3339, or with a space or a comma as many loggers write it.

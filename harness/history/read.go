@@ -43,6 +43,11 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 		if c.broken != nil {
 			return nil, "", fmt.Errorf("%s: the file cannot be read to its end: %w", name, c.broken)
 		}
+		if line == 1 {
+			if err := checkFirstLine(c.text); err != nil {
+				return nil, "", fmt.Errorf("%s: %w", name, err)
+			}
+		}
 		if ids[c.worker] == nil {
 			ids[c.worker] = &translation{symbols: []uint32{0}, names: []uint32{0}}
 		}
@@ -60,6 +65,19 @@ func Read(r io.Reader, name string) (h *History, warning string, err error) {
 		c.release()
 	}
 	return h, "", nil
+}
+
+// checkFirstLine refuses a history that begins with the description of a run in a newer format.
+func checkFirstLine(text []byte) error {
+	line, _, _ := bytes.Cut(text, []byte{'\n'})
+	var first struct {
+		Kind, F string
+		Value   json.RawMessage
+	}
+	if json.Unmarshal(line, &first) == nil && first.Kind == Note.String() && first.F == FTest {
+		return CheckVersion(VersionOf(first.Value, "version"), formatVersion)
+	}
+	return nil
 }
 
 // translation maps the symbol numbers of one worker to those of the history.

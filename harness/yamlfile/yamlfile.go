@@ -12,6 +12,8 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -23,6 +25,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/limits"
 )
 
@@ -68,7 +71,7 @@ type Document struct {
 	aliases map[*ast.AliasNode]ast.Node
 }
 
-// Load reads a file, and decodes it as [Document.Decode] does.
+// Load reads a file in one of sunder's formats. It calls [Document.TakeVersion] and [Document.Decode].
 func Load(path string, v any) (*Document, error) {
 	text, err := Read(path)
 	if err != nil {
@@ -78,7 +81,37 @@ func Load(path string, v any) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := d.TakeVersion(); err != nil {
+		return nil, err
+	}
 	return d, d.Decode(v)
+}
+
+// Version is the version of the formats that users write.
+const Version = 1
+
+// TakeVersion checks the optional key "version" of a file in one of sunder's formats, and removes it from the document.
+func (d *Document) TakeVersion() error {
+	body, _ := d.content(d.body)
+	top, ok := body.(*ast.MappingNode)
+	if !ok {
+		return nil
+	}
+	for i, pair := range top.Values {
+		key, _ := d.text(pair.Key) // Decode reports a key that is no text
+		text, err := d.text(pair.Value)
+		if key != "version" || err != nil { // sunder.yaml may have a section for the command of that name
+			continue
+		}
+
+		version, err := strconv.Atoi(text)
+		if err != nil || version < 1 {
+			return d.Wrap("version", fmt.Errorf("expected the version of the file's format, which is %d", Version))
+		}
+		top.Values = slices.Delete(top.Values, i, i+1)
+		return d.named(history.CheckVersion(version, Version))
+	}
+	return nil
 }
 
 // Parse parses a text that has at most one YAML document. Errors begin with name, unless that is empty.

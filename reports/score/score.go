@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -156,11 +157,11 @@ func Read(path string) (s Score, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err := json.Unmarshal(b, &s); err != nil {
+	if err := cmp.Or(history.CheckVersion(history.VersionOf(b, "schema"), Schema), json.Unmarshal(b, &s)); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}
 	if s.Schema != Schema {
-		return s, fmt.Errorf("%s: the file has version %d, but this sunder reads only version 1", path, s.Schema)
+		return s, fmt.Errorf("%s is not a score: it has no version", path)
 	}
 	return s, nil
 }

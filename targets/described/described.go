@@ -221,7 +221,7 @@ func Parse(path string, text []byte) (*Description, error) {
 		return nil, err
 	}
 	d := &Description{}
-	if err := doc.Decode(d); errors.Is(err, yamlfile.ErrUnknownField) {
+	if err := cmp.Or(doc.TakeVersion(), doc.Decode(d)); errors.Is(err, yamlfile.ErrUnknownField) {
 		return nil, fmt.Errorf("%w; a driver can make the calls for which there are no fields", err)
 	} else if err != nil {
 		return nil, err

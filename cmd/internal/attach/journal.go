@@ -1,6 +1,7 @@
 package attach
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -9,23 +10,29 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // A journal is the list of what a run with --attach has yet to undo. If the run dies, its watchdog finishes it, or
 // else "sunder heal". Each cluster has one, under "sunder/journals" in the user's configuration directory, so that the
 // next run finds it wherever it starts. It exists from before the run's first change until after its last.
 type journal struct {
-	Target string  `json:"target"` // the name of the target
-	Prefix string  `json:"prefix"` // the prefix of the run's keys
-	Owner  string  `json:"owner"`  // the name under which the run has locked the cluster
-	Dir    string  `json:"dir"`    // the directory in which commands run
-	Open   []entry `json:"open"`   // the faults that may be active
+	Version int     `json:"version"`
+	Target  string  `json:"target"` // the name of the target
+	Prefix  string  `json:"prefix"` // the prefix of the run's keys
+	Owner   string  `json:"owner"`  // the name under which the run has locked the cluster
+	Dir     string  `json:"dir"`    // the directory in which commands run
+	Open    []entry `json:"open"`   // the faults that may be active
 	// Members has the member ID of each node. It may be missing.
 	Members map[string]string `json:"members,omitempty"`
 
 	path string
 	lock *os.File
 }
+
+// journalVersion is the version of the format.
+const journalVersion = 1
 
 // An entry is a fault that may be active.
 type entry struct {
@@ -77,7 +84,7 @@ func (j *journal) load() (unfinished bool, err error) {
 		return false, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(text, j)
+		err = cmp.Or(history.CheckVersion(history.VersionOf(text, "version"), journalVersion), json.Unmarshal(text, j))
 	}
 	if err == nil && (j.Prefix == "" || j.Owner == "") {
 		err = errors.New("it names no run")
@@ -90,6 +97,7 @@ func (j *journal) load() (unfinished bool, err error) {
 
 // save replaces the file, and returns once that survives a power failure.
 func (j *journal) save() error {
+	j.Version = journalVersion
 	file, err := os.OpenFile(j.path+".new", os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err

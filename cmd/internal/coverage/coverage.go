@@ -17,10 +17,14 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // File is the name of the profile for "go tool cover" in the directory of a search.
 const File = "coverage.out"
+
+// version is the version of [failpoint.ProfileFile]. A file without the key "version" has version 1.
+const version = 1
 
 // A Sum adds up the profiles of runs or searches of one program. The zero value is empty.
 type Sum struct {
@@ -35,7 +39,8 @@ func Read(dir string) (s Sum, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err = json.Unmarshal(text, &s.profile); err == nil {
+	err = cmp.Or(history.CheckVersion(history.VersionOf(text, "version"), version), json.Unmarshal(text, &s.profile))
+	if err == nil {
 		s.blocks, err = s.profile.Blocks()
 	}
 	if err == nil && (s.profile.Program == "" || s.Empty()) {

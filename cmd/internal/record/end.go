@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -231,8 +230,7 @@ func (r Results) outdated(expect reports.Expectation) []string {
 
 // noteOptions notes what later nights need of the options of the run in a directory, as far as they can be read.
 func (e *End) noteOptions(dir string, s reports.Summary) {
-	text, _ := os.ReadFile(filepath.Join(dir, history.TestFile))
-	test, _ := checking.Decode[history.Test](text)
+	test, _ := history.ReadTest(dir)
 	options := test.Options
 
 	e.Deployment = strings.TrimSpace(s.Target + " " + s.Variant)

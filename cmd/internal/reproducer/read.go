@@ -1,6 +1,7 @@
 package reproducer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -61,10 +62,11 @@ func ReadStored(path string) (r Reproducer, _ error) {
 	if doc.AliasBytes() > maxAliasBytes {
 		return r, fmt.Errorf("%s: the aliases of a reproducer may expand to at most %d MiB", path, maxAliasBytes>>20)
 	}
-	if err := doc.Decode(&r); err != nil {
+	if err := cmp.Or(doc.TakeVersion(), doc.Decode(&r)); err != nil {
 		return r, err
 	}
 
+	r.Version = Version
 	r.path = path
 	r.wrap = doc.Wrap
 	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {
@@ -74,8 +76,6 @@ func ReadStored(path string) (r Reproducer, _ error) {
 	}
 
 	switch scheduleLine, _ := doc.Locate("schedule"); {
-	case r.Version > Version:
-		return r, doc.Wrap("version", fmt.Errorf("this sunder reads only version %d", Version))
 	case r.Finding == "":
 		return r, fmt.Errorf("%s is not a reproducer: it names no finding", path)
 	case r.Schedule == nil && scheduleLine > 0:

@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/secret"
+	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -29,7 +30,7 @@ import (
 const File = "reproducer.yaml"
 
 // Version is the version of the format.
-const Version = 1
+const Version = yamlfile.Version
 
 // A Reproducer says how to show a finding again. "sunder shrink" writes it, and "sunder repeat" and suites run it.
 // A relative path in it is looked for in the working directory, and then in the file's directory and those above it.

@@ -34,7 +34,7 @@ func Read(sys record.System, path string) (Scores, error) {
 	switch stored, err := score.Read(path); {
 	case err == nil:
 		s.Score = &stored
-	case errors.Is(err, fs.ErrNotExist), stored.Schema > score.Schema:
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, history.ErrNewer):
 		return s, err
 	default:
 		s.damage(filepath.Base(path), err.Error())
@@ -86,7 +86,9 @@ func (s Scores) Recover(ctx context.Context, plan []score.Planned) error {
 			continue
 		}
 		for _, dir := range s.runDirs(name) {
-			s.adopt(ctx, dir, plan)
+			if err := s.adopt(ctx, dir, plan); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -122,6 +124,9 @@ func (s Scores) RecoverAttempt(ctx context.Context, p score.Planned) error {
 		}
 
 		seen := record.Examine(ctx, s.System, filepath.Join(s.Path, dir), nil)
+		if errors.Is(seen.Damage, history.ErrNewer) {
+			return seen.Damage
+		}
 		s.noteDamage(dir, seen)
 		run := s.judge(p, dir, seen)
 		serverExited := run.Status == score.Unsure && len(seen.Results.Summary.Exits) > 0
@@ -140,22 +145,26 @@ func (s Scores) noteDamage(dir string, seen record.Observation) {
 }
 
 // adopt counts the false alarm of a run that the file does not name, unless another command has made that run.
-func (s Scores) adopt(ctx context.Context, dir string, plan []score.Planned) {
+func (s Scores) adopt(ctx context.Context, dir string, plan []score.Planned) error {
 	seen := record.Examine(ctx, s.System, filepath.Join(s.Path, dir), nil)
+	if errors.Is(seen.Damage, history.ErrNewer) {
+		return seen.Damage
+	}
 	if isRun := exists(filepath.Join(s.Path, dir, history.TestFile)); isRun {
 		s.noteDamage(dir, seen)
 	}
 	if seen.Results == nil {
-		return
+		return nil
 	}
 
 	p, ours := s.plannedAs(dir, seen.Results.Summary, plan)
 	if !ours {
-		return
+		return nil
 	}
 	if run := s.judge(p, dir, seen); run.Status == score.Alarm {
 		s.count(run, ByUser)
 	}
+	return nil
 }
 
 // unknownProfile stands for a profile that is lost with the file.

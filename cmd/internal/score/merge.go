@@ -15,6 +15,7 @@ import (
 
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/internal/outdir"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
@@ -51,7 +52,7 @@ func (f *Flags) begin(
 // resume loads the score in the output directory. The result is empty if there is none.
 func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned) (Scores, error) {
 	s, err := Read(f.System, f.out)
-	if !s.HasBegun() {
+	if !s.HasBegun() && !errors.Is(err, history.ErrNewer) {
 		if err := outdir.CheckFree(f.out, score.File, score.HTMLFile); err != nil {
 			return s, err
 		}

@@ -165,7 +165,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		return nil, err
 	}
 	var f file
-	if err := cmp.Or(doc.CheckPlain(), doc.Decode(&f)); err != nil { // suites use lists for repetition
+	if err := cmp.Or(doc.TakeVersion(), doc.CheckPlain(), doc.Decode(&f)); err != nil { // suites use lists for repetition
 		if errors.Is(err, yamlfile.ErrUnknownField) {
 			err = fmt.Errorf("%w; a flag of 'sunder run' goes under flags, and needs an entry for each value", err)
 		}
