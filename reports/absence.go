@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -91,7 +90,7 @@ func (s Summary) gapsOfRun() (gaps []checking.Result) {
 	}
 
 	// These results vouch for the run: its history is intact, its faults were confirmed, and it had load during them.
-	for _, name := range s.checkersOf(checking.Thoroughness) {
+	for _, name := range withSubject(s.Subjects, checking.Thoroughness) {
 		if reason := s.Partial[name]; reason != "" && reason != checking.BugMissed {
 			gaps = append(gaps, checking.Unknownf("the result of %s is unknown (%s)", name, reason).Because(reason))
 		}
@@ -114,26 +113,16 @@ func (s Summary) gapsOfChecker(signature string) (gaps []checking.Result) {
 	}
 
 	checker, _, _ := strings.Cut(signature, "/")
-	recorded := len(s.Complete)+len(s.Partial) > 0
-	reason := s.Partial[checker]
-	if !recorded && slices.Contains(s.Violated, checker) {
-		reason = checking.StoppedAtFinding
-	}
-	switch {
+	switch reason := s.Partial[checker]; {
 	case reason != "":
 		gaps = append(gaps, checking.Unknownf("%s did not check the whole history (%s)", checker, reason).Because(reason))
-	case recorded && !slices.Contains(s.Complete, checker):
+	case !slices.Contains(s.Complete, checker):
 		gaps = append(gaps, checking.Unknownf("the run has no checker %s", checker))
 	}
 
-	blind := s.Blind
-	if s.Had == nil { // the summary is from an earlier release
-		facts, _ := checkers.Default().Facts(checker) // another checker has declared no needs
-		blind = unmet(checking.Result{Needs: facts.Needs}, instrumentsOf(history.Test{Target: s.Target}, nil))
-	}
-	for _, hidden := range slices.Sorted(maps.Keys(blind)) {
+	for _, hidden := range slices.Sorted(maps.Keys(s.Blind)) {
 		if strings.HasPrefix(signature+"/", hidden+"/") {
-			gaps = append(gaps, tooLittle("%s", blind[hidden]))
+			gaps = append(gaps, tooLittle("%s", s.Blind[hidden]))
 		}
 	}
 	return gaps

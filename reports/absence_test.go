@@ -121,6 +121,7 @@ func TestCouldMissWithoutDiskErrorsAtFollowers(t *testing.T) {
 
 func TestASummaryOfAnEarlierReleaseHadNoInstruments(t *testing.T) {
 	s := Summary{Verdict: checking.Valid, Target: "etcd@v3.7.5", Complete: []string{"log", "wire"}}
+	s.migrate(nil)
 	require.Nil(t, s.CouldMiss("wire/double-leader", nil))
 	require.NotNil(t, s.CouldMiss("wire/unsynced-acknowledgement/vote", nil))
 	require.NotNil(t, s.CouldMiss("log/panic/warning-data-race", nil))

@@ -11,7 +11,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/reports/internal/migrate"
 )
 
 // A Line is a labelled statement for people. Its wording may change between releases.
@@ -24,7 +23,6 @@ func (r Run) Brief() []Line {
 	if !recorded || checking.Worst(r.Results) != checking.Valid {
 		return nil
 	}
-	r.Results = migrate.Results(t, r.Results)
 	return []Line{
 		{"faults", briefFaults(t, r.History.Notes().Faults)}, {"writes", r.briefWrites()},
 		{"outage", r.briefOutage(t)}, {"settings", briefSettings(t)},

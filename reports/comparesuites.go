@@ -1,9 +1,12 @@
 package reports
 
 import (
+	"errors"
 	"maps"
 	"path/filepath"
 	"slices"
+
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // Comparison is one test case in two suites. For suites, the JSON output of "sunder compare" lists these in "cases".
@@ -65,7 +68,10 @@ func readCases(dir string) (map[string]caseRuns, error) {
 			c.worst = o.Status
 		}
 		if o.Status != Broken && filepath.IsLocal(o.Dir) {
-			if run, err := ReadSummary(filepath.Join(dir, o.Dir)); err == nil && !run.CutShort {
+			switch run, err := ReadSummary(filepath.Join(dir, o.Dir)); {
+			case errors.Is(err, history.ErrNewer):
+				return nil, err
+			case err == nil && !run.CutShort:
 				c.runs = append(c.runs, run)
 			}
 		}

@@ -97,7 +97,7 @@ func (e Expectation) IgnoresAmong(all checkers.Registry) []string {
 }
 
 func (e Expectation) ignoresIn(s Summary) []string {
-	return e.unnamed(s.checkersOf(checking.RaftRules))
+	return e.unnamed(withSubject(s.Subjects, checking.RaftRules))
 }
 
 // unnamed returns those of some checkers that an expectation leaves out, if it names any.

@@ -10,7 +10,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/reports/internal/migrate"
 	"github.com/sunder-dev/sunder/reports/internal/rejected"
 )
 
@@ -22,7 +21,6 @@ func (r Run) Overview() []Line {
 	if !recorded {
 		return nil
 	}
-	r.Results = migrate.Results(t, r.Results)
 	notes := r.History.Notes()
 	lines := []Line{
 		{"linearizable", r.linearizable()},

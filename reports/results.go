@@ -7,7 +7,10 @@ package reports
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -31,9 +34,12 @@ type Run struct {
 	Trouble string
 }
 
-// results are the verdict of a run and its reasons.
-type results struct {
-	Schema  int               `json:"schema"`            // the version of the format, 1
+// ResultsSchema is the version of results.json that this package writes.
+const ResultsSchema = 2
+
+// Results are the verdict of a run and its reasons.
+type Results struct {
+	Schema  int               `json:"schema"`            // the version of the format, 2
 	Verdict checking.Verdict  `json:"verdict"`           // "valid", "invalid" or "unknown"
 	Trouble string            `json:"trouble,omitempty"` // the error that ended the run early, if any
 	Summary Summary           `json:"summary"`           // the run's main settings and figures
@@ -49,13 +55,17 @@ func (r Run) Place() (string, error) {
 	return filepath.Abs(dir)
 }
 
-// WriteResults atomically writes results.json into the run's directory.
+// WriteResults atomically writes results.json into the run's directory. It leaves that of a newer sunder alone.
 func (r Run) WriteResults() error {
 	dir, err := r.Place()
 	if err != nil {
 		return err
 	}
-	b, err := json.MarshalIndent(results{1, checking.Worst(r.Results), r.Trouble, r.Summarize(), r.Results}, "", "  ")
+	if _, err := ReadResults(dir); errors.Is(err, history.ErrNewer) {
+		return err
+	}
+	stored := Results{ResultsSchema, checking.Worst(r.Results), r.Trouble, r.Summarize(), r.Results}
+	b, err := json.MarshalIndent(stored, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -67,9 +77,38 @@ func (r Run) WriteResults() error {
 
 // Trouble returns the error that ended a stored run early, or "".
 func Trouble(dir string) string {
-	old, err := readResults(dir)
+	old, err := ReadResults(dir)
 	if err != nil {
 		return ""
 	}
 	return old.Trouble
+}
+
+// ReadSummary returns the summary of [ReadResults].
+func ReadSummary(dir string) (Summary, error) {
+	r, err := ReadResults(dir)
+	return r.Summary, err
+}
+
+// ReadResults reads the results of the run in a directory, in any version up to [ResultsSchema]. It returns
+// [fs.ErrNotExist] if the run has none, and [history.ErrNewer] for a later version.
+func ReadResults(dir string) (Results, error) {
+	path := filepath.Join(dir, ResultsFile)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return Results{}, err
+	}
+	if err := history.CheckVersion(history.VersionOf(text, "schema"), ResultsSchema); err != nil {
+		return Results{}, fmt.Errorf("%s: %w", path, err)
+	}
+
+	r, err := checking.Decode[Results](text)
+	if err == nil && r.Summary.Target == "" {
+		err = errors.New("the summary has no target")
+	}
+	if err != nil {
+		return Results{}, fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	r.migrate(dir)
+	return r, nil
 }

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -220,7 +219,7 @@ func readRun(dir, name string, s foundSuite) (Found, error) {
 	if said.Entry != "" {
 		run.Name = said.Class
 	}
-	r, err := readResults(filepath.Join(dir, name))
+	r, err := ReadResults(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		run, err = deadRun(filepath.Join(dir, name), run)
 	} else {
@@ -265,26 +264,4 @@ func deadRun(dir string, run Found) (Found, error) {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
-}
-
-// ReadSummary reads the summary of the run in a directory. It returns [fs.ErrNotExist] if the run has no results.
-func ReadSummary(dir string) (Summary, error) {
-	r, err := readResults(dir)
-	return r.Summary, err
-}
-
-func readResults(dir string) (results, error) {
-	path := filepath.Join(dir, ResultsFile)
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return results{}, err
-	}
-	r, err := checking.Decode[results](b)
-	if err == nil && r.Summary.Target == "" {
-		err = errors.New("the summary has no target")
-	}
-	if err != nil {
-		return r, fmt.Errorf("%s: %w", path, err)
-	}
-	return r, nil
 }

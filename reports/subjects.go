@@ -30,17 +30,6 @@ func subjectsOf(all checkers.Registry) map[string]checking.Subject {
 	return subjects
 }
 
-// checkersOf returns the checkers that have a subject.
-func (s Summary) checkersOf(subject checking.Subject) []string {
-	subjects := s.Subjects
-	if subjects == nil { // the summary is from an earlier release
-		subjects = subjectsOf(checkers.Default())
-		subjects["history"] = checking.Thoroughness
-		subjects["live"] = checking.Thoroughness
-	}
-	return withSubject(subjects, subject)
-}
-
 func withSubject(subjects map[string]checking.Subject, subject checking.Subject) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(subjects)), func(name string) bool {
 		return subjects[name] != subject

@@ -67,7 +67,7 @@ type Summary struct {
 	Counts map[string]int `json:"counts,omitempty"`
 	// Episodes is like Counts, but violations that are close enough in time to have one cause count once.
 	Episodes map[string]int `json:"episodes,omitempty"`
-	// Had is what the run really had. It is nil in the summaries of earlier releases.
+	// Had is what the run really had. It is nil if that was not recorded.
 	Had *Conditions `json:"had,omitempty"`
 	// Blind says, for each signature that the run could not observe, why not. A signature stands for its variants too.
 	Blind map[string]string `json:"blind,omitempty"`
@@ -76,7 +76,7 @@ type Summary struct {
 	// Unproved has those of the tolerated signatures for which no finding is certain.
 	Unproved []string `json:"unproved,omitempty"`
 	// Complete lists the checkers that saw and classified the whole history, and Partial has the reason for each one that
-	// did not. Summaries of earlier releases have neither.
+	// did not.
 	Complete []string                   `json:"complete,omitempty"`
 	Partial  map[string]checking.Reason `json:"partial,omitempty"`
 	// Subjects has the subject of each checker that declares one, such as "linearizability".
@@ -113,7 +113,7 @@ type Summary struct {
 	// Availability measures outages. Starved says why the machine was too busy for the run, if it was.
 	Availability liveness.Availability `json:"availability"`
 	Starved      string                `json:"starved,omitempty"`
-	// Totals is what the run adds to those of a suite or a search. It is nil in the summaries of earlier releases.
+	// Totals is what the run adds to those of a suite or a search. It is nil if that was not recorded.
 	Totals *Totals `json:"totals,omitempty"`
 }
 
@@ -153,27 +153,17 @@ func (r Run) firstFinding() (first *Finding) {
 	return first
 }
 
-// formerVariant has the options of earlier releases that change the system under test, each with its default. A run
-// now records its own variant, so the list does not grow.
-var formerVariant = []string{
-	"bug=", "serializable=false", "consistency=", "image=", "target-flag=", "latency=0s", "schedule=", "server-config=",
-	"tls=false", "auth=false", "restore=false", "limits=", "source=", "program=", "hosts=", "attach=", "speed=1",
-	"disk-faults=false", "sync=", "wait=0", "min-replicas-to-write=0", "rules=bully", "decrees=multi", "fencing=true",
-	"recipe=own",
-}
+// variantOrder lists the options that come first in [Summary].Variant. Indexes and memories compare variants as texts,
+// so the order must not change.
+const variantOrder = `bug serializable consistency image target-flag latency schedule server-config tls auth restore
+	limits source program hosts attach speed disk-faults sync wait min-replicas-to-write rules decrees fencing recipe`
 
-// variantOf returns [Summary].Variant. It keeps the order of [formerVariant], so that stored summaries match new ones.
+// variantOf returns [Summary].Variant.
 func variantOf(t history.Test) string {
 	var words []string
 	unlisted := maps.Clone(t.Variant)
-	for _, option := range formerVariant {
-		name, byDefault, _ := strings.Cut(option, "=")
-		value, isPart := t.Variant[name]
-		if t.Variant == nil {
-			value = t.Options[name]
-			isPart = value != "" && value != byDefault && !slices.Contains(t.Drawn, name)
-		}
-		if isPart {
+	for name := range strings.FieldsSeq(variantOrder) {
+		if value, ok := t.Variant[name]; ok {
 			words = append(words, name+"="+value)
 		}
 		delete(unlisted, name)

@@ -7,7 +7,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
-	"github.com/sunder-dev/sunder/reports/internal/migrate"
 )
 
 // Totals is what some runs of one server have shown.
@@ -55,7 +54,6 @@ type Answers struct {
 // totals returns the totals of one run. The rest of its summary must be complete.
 func (r Run) totals(s Summary) *Totals {
 	test, _ := r.History.Test()
-	r.Results = migrate.Results(test, r.Results)
 	t := &Totals{Server: serverOf(test), Runs: 1, Calls: s.OK + s.Fail + s.Info}
 	t.Linearizable = r.answer(r.about(checking.Linearizability))
 	t.OneLeader = r.answer(r.about(checking.OneLeaderPerTerm, checking.OneLeaderAtATime))

@@ -85,7 +85,7 @@ type Result struct {
 	Partial Reason `json:"partial,omitempty"`
 	// Ops are the indices of the events that support the finding.
 	Ops []int `json:"ops,omitempty"`
-	// Findings are the violations, if the verdict is invalid. The result of a custom checker or of an old release may
+	// Findings are the violations, if the verdict is invalid. The result of a custom checker may
 	// lack them. In Go, [Result.Violations] handles that case.
 	Findings []Finding     `json:"findings,omitempty"`
 	Attach   []Attachment  `json:"attach,omitempty"` // evidence for the report to draw

@@ -1,25 +1,16 @@
 package checking
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// anomalyOf interprets the stored results of releases that had no findings. New checkers do not belong here.
-var anomalyOf = map[string]string{
-	"linear": NotLinearizable, "leader": DoubleLeader, "leader:single": LeadersAtOnce, "state": DivergedState,
-	"monotonic": ForgottenTerm, "kv": WrongAnswer, "watch": BrokenWatch, "wakeup": MissedWakeup,
-	"session": NonMonotonicRead, "lease": BrokenLease, "mutex": DoubleHolder, "log": Panic, "recovery": NoRecovery,
-}
-
 // Violations returns the findings of a result, or nothing unless the verdict is [Invalid]. A result may lack
-// [Result.Findings], because an earlier version stored it or its checker sets none. Violations then builds one finding
-// from the result's sentence and events, leaving out events that the history does not have.
+// [Result.Findings], because its checker sets none. Violations then builds one finding from the result's sentence and
+// events, leaving out events that the history does not have.
 func (r Result) Violations(h *history.History) []Finding {
 	if r.Verdict != Invalid {
 		return nil
@@ -39,8 +30,7 @@ func hasEvent(h *history.History, index int) bool { return index >= 0 && index <
 
 // untyped derives a finding from a result that has none.
 func (r Result) untyped(h *history.History) Finding {
-	checker, _, _ := strings.Cut(r.Checker, ":")
-	a := Anomaly{Name: cmp.Or(anomalyOf[r.Checker], anomalyOf[checker], Unclassified), Why: r.Why}
+	a := Anomaly{Name: Unclassified, Why: r.Why}
 	for _, attached := range r.Attach {
 		if attached.Kind != KindTimeline {
 			continue

@@ -188,11 +188,15 @@ search that was killed gets its final result, which includes its last run. With
 	return cmd
 }
 
-// checkReportable returns an error if the report of a history would replace a user's file beside it.
+// checkReportable returns an error if the report of a history would replace a user's file beside it, or the results
+// of a newer sunder.
 func checkReportable(dir string, h *history.History) error {
 	_, isDescribed := h.Test()
 	isOfRun := isDescribed && exists(filepath.Join(dir, history.TestFile))
-	if _, err := reports.ReadSummary(dir); err == nil || isOfRun {
+	switch _, err := reports.ReadSummary(dir); {
+	case errors.Is(err, history.ErrNewer):
+		return err
+	case err == nil || isOfRun:
 		return nil
 	}
 	return outdir.CheckFree(dir, reports.ResultsFile, reports.HTMLFile, reports.PorcupineFile)
@@ -269,11 +273,8 @@ func (a app) recheck(
 ) ([]checking.Result, error) {
 	listed := a.targets().KnownBugs()
 	if t := h.Notes().Test; t != nil {
-		t.KnownBugs = a.targets().KnownBugsOf(*t)
+		a.targets().Migrate(t)
 		listed = append(listed, t.KnownBugs...)
-		if t.Hazards == nil { // the release that recorded it may not have known them
-			t.Hazards = a.targets().HazardsOf(*t)
-		}
 		if o.ConsistencyModel != "" {
 			t.ConsistencyModel = string(o.ConsistencyModel)
 		}

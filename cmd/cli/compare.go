@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"io"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -64,6 +66,9 @@ func printComparison(w io.Writer, x, y reports.Summary, figures []reports.Figure
 
 func compareSuites(cmd *cobra.Command, a, b string, format cmdline.Format) error {
 	cases, err := reports.CompareSuites(a, b)
+	if errors.Is(err, history.ErrNewer) {
+		return cmdline.Usage(cmd, err)
+	}
 	if err != nil {
 		return cmdline.Usage(cmd, fmt.Errorf("a suite can be compared only with another suite: %w", err))
 	}

@@ -141,26 +141,6 @@ func (f *Fault) readImpact(member func(node string) error) (err error) {
 	return nil
 }
 
-// legacyImpact infers the impact of a fault in a history of an earlier sunder, which did not record it. Such a fault
-// has nodes or links, and a share if the links lose only some packets.
-func legacyImpact(fault json.RawMessage) (Impact, error) {
-	var what struct {
-		Nodes []string `json:"nodes"`
-		Share float64  `json:"share"`
-		Links []Link   `json:"links"`
-	}
-	if err := json.Unmarshal(fault, &what); err != nil {
-		return Impact{}, err
-	}
-	switch {
-	case what.Share > 0:
-		return Impact{Lossy: what.Links}, nil
-	case len(what.Links) > 0:
-		return Impact{Cut: what.Links}, nil
-	}
-	return Impact{Down: what.Nodes}, nil
-}
-
 // ends returns the endpoints of links.
 func ends(links []Link) (nodes []string) {
 	for _, l := range links {

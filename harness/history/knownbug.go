@@ -80,7 +80,7 @@ type Precondition string
 func (b KnownBug) Causes(name string) bool { return SignatureListed(b.Signatures, name) }
 
 // Identifiable reports whether a finding that matches the bug is evidence of this cause: the bug has a precondition, or
-// narrow signatures. Otherwise only the symptom is the same. Earlier releases recorded Narrow only as Tolerated.
+// narrow signatures, as a listed bug that is tolerated must. Otherwise only the symptom is the same.
 func (b KnownBug) Identifiable() bool { return b.When != "" || b.Narrow || b.Tolerated && b.Ref != "" }
 
 // Name returns the ID, which defaults to Ref. A user's finding may have neither.
@@ -146,25 +146,6 @@ func (b KnownBug) For(t Test) (_ KnownBug, affected bool) {
 		return b, false
 	}
 	return b.In([]string{version})
-}
-
-// formerPreconditions are those that the checkers of earlier releases applied by themselves, by signature.
-var formerPreconditions = map[string]KnownBug{
-	"log/panic/received-snapshot-is-gone":  {When: "second-snapshot"},
-	"log/panic/own-id-is-unknown":          {When: "removed-member"},
-	"log/panic/database-ahead-of-snapshot": {When: "restarted-leader"},
-	"recovery/no-restart/older-snapshot-saved-last": {
-		When: "older-snapshot", Symptom: "recovery/no-restart/failed-to-read-wal-cannot-be-repaired",
-	},
-}
-
-// migrate fills in the precondition of a bug that an earlier release recorded, which is one without an ID.
-func (b *KnownBug) migrate() {
-	if b.ID == "" && b.When == "" && len(b.Signatures) > 0 {
-		former := formerPreconditions[b.Signatures[0]]
-		b.When = former.When
-		b.Symptom = former.Symptom
-	}
 }
 
 // Bound limits how often a bug may show. It is a count, as in "3", a share of the checker's items, as in "2%", a count

@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// migrate fills in the properties of a fault that earlier versions of sunder did not record. This file is the only
-// place where readers of a history match the names of built-in faults.
+// This file has all that is known about the histories of earlier releases. It is the only place where readers of a
+// history match the names of built-in faults.
+
+// migrate fills in the properties of a fault that earlier releases did not record.
 func (f *Fault) migrate() {
 	if f.Lane == "watch" || f.Lane == "swarm" {
 		f.Randomized = true
@@ -44,6 +46,26 @@ func (f *Fault) migrate() {
 	}
 }
 
+// legacyImpact infers the impact of a fault in a history of an earlier sunder, which did not record it. Such a fault
+// has nodes or links, and a share if the links lose only some packets.
+func legacyImpact(fault json.RawMessage) (Impact, error) {
+	var what struct {
+		Nodes []string `json:"nodes"`
+		Share float64  `json:"share"`
+		Links []Link   `json:"links"`
+	}
+	if err := json.Unmarshal(fault, &what); err != nil {
+		return Impact{}, err
+	}
+	switch {
+	case what.Share > 0:
+		return Impact{Lossy: what.Links}, nil
+	case len(what.Links) > 0:
+		return Impact{Cut: what.Links}, nil
+	}
+	return Impact{Down: what.Nodes}, nil
+}
+
 func (f Fault) family() string { return f.F[:strings.IndexAny(f.F+":", ":@")] }
 
 // inferredMaintenance is [Fault.Maintenance] for a history that did not record it.
@@ -61,6 +83,76 @@ func (t *Test) migrate() {
 	if t.OpTimeout == 0 {
 		t.OpTimeout, _ = time.ParseDuration(t.Options["op-timeout"]) // 0 if it was not recorded
 	}
+
+	if t.Variant != nil {
+		return
+	}
+	for _, option := range formerVariant {
+		name, byDefault, _ := strings.Cut(option, "=")
+		if value := t.Options[name]; value != "" && value != byDefault && !slices.Contains(t.Drawn, name) {
+			if t.Variant == nil {
+				t.Variant = map[string]string{}
+			}
+			t.Variant[name] = value
+		}
+	}
+}
+
+// formerVariant has the options that changed the system under test before runs recorded their variant, each with its
+// default.
+var formerVariant = []string{
+	"bug=", "serializable=false", "consistency=", "image=", "target-flag=", "latency=0s", "schedule=", "server-config=",
+	"tls=false", "auth=false", "restore=false", "limits=", "source=", "program=", "hosts=", "attach=", "speed=1",
+	"disk-faults=false", "sync=", "wait=0", "min-replicas-to-write=0", "rules=bully", "decrees=multi", "fencing=true",
+	"recipe=own",
+}
+
+// formerPreconditions are those that the checkers of earlier releases applied by themselves, by signature.
+var formerPreconditions = map[string]KnownBug{
+	"log/panic/received-snapshot-is-gone":  {When: "second-snapshot"},
+	"log/panic/own-id-is-unknown":          {When: "removed-member"},
+	"log/panic/database-ahead-of-snapshot": {When: "restarted-leader"},
+	"recovery/no-restart/older-snapshot-saved-last": {
+		When: "older-snapshot", Symptom: "recovery/no-restart/failed-to-read-wal-cannot-be-repaired",
+	},
+}
+
+// migrate fills in the precondition of a bug that an earlier release recorded, which is one without an ID.
+func (b *KnownBug) migrate() {
+	if b.ID == "" && b.When == "" && len(b.Signatures) > 0 {
+		former := formerPreconditions[b.Signatures[0]]
+		b.When = former.When
+		b.Symptom = former.Symptom
+	}
+}
+
+// MigrateWith fills in what only the target's entry in a catalogue knows: the hazards of the run, and the bounds of the
+// known bugs that were recorded without an ID. What the run tolerated and avoided stays.
+func (t *Test) MigrateWith(listed []KnownBug, hazards []Hazard) {
+	if t.Hazards == nil {
+		t.Hazards = hazards
+	}
+
+	var all []KnownBug
+	for _, recorded := range t.KnownBugs {
+		replaced := false
+		for _, current := range listed {
+			if recorded.ID != "" || recorded.Ref != current.Ref || !slices.Equal(recorded.Signatures, current.Signatures) {
+				continue
+			}
+			b, _ := current.For(*t)
+			b.ID = b.Name()
+			b.FixedIn = recorded.FixedIn
+			b.Tolerated = recorded.Tolerated
+			b.Avoided = recorded.Avoided
+			all = append(all, b)
+			replaced = true
+		}
+		if !replaced {
+			all = append(all, recorded)
+		}
+	}
+	t.KnownBugs = all
 }
 
 var (

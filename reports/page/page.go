@@ -225,7 +225,7 @@ func (p *Page) addTables() {
 
 // detail describes the nodes that a fault hit, and its impact.
 func detail(f history.Fault) string {
-	if f.Takes == nil { // an older history
+	if f.Takes == nil { // the description is all that was recorded
 		return inWords(f.FaultEvent.Fault)
 	}
 	var what struct {

@@ -11,7 +11,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
-	"github.com/sunder-dev/sunder/reports/internal/migrate"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -42,7 +41,7 @@ func review(h *history.History, test history.Test, served liveness.Availability,
 			answers = append(answers, a)
 		}
 	}
-	results = slices.DeleteFunc(slices.Clone(migrate.Results(test, results)), func(r checking.Result) bool {
+	results = slices.DeleteFunc(slices.Clone(results), func(r checking.Result) bool {
 		return r.Unchecked || !r.FindsLostWrites
 	})
 	if len(results) > 0 {

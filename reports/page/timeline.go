@@ -52,7 +52,7 @@ func (p *Page) timeline(of string, data json.RawMessage) error {
 		if o.Culprit { // the period of interest is the impossible call, not the whole set
 			e.From, e.To = o.Call, o.Return
 			if e.To == history.Never {
-				e.To = e.From // results of older releases
+				e.To = e.From // the call never returned
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 // Outcomes counts how runs with a planted bug found it, and why the others did not.
 type Outcomes struct {
 	// Each run that found the bug counts once: as ClientHarmed if a client saw a violation, and as RuleOnly if only the
-	// nodes' internals showed one. Scores of earlier releases have neither.
+	// nodes' internals showed one. A run that records neither is not counted.
 	ClientHarmed, RuleOnly int
 	// Each other run counts once: the bug changed a decision, it changed none, or it does not report that.
 	Undetected, Untriggered, Unrecorded int

@@ -46,6 +46,8 @@ type Score struct {
 	Damaged map[string]string `json:"damaged,omitempty"`
 	// OtherBugs lists what searches for a planted bug found besides it, in any attempt. Each fails the score.
 	OtherBugs []OtherBug `json:"other_bugs,omitempty"`
+	// AttemptsUnlisted says that the score's directory may have unfinished attempts that Missing does not name.
+	AttemptsUnlisted bool `json:"-"`
 }
 
 // OtherBug is a violation that the planted bug of a search does not explain: the server's own bug, or a false alarm.
@@ -163,6 +165,7 @@ func Read(path string) (s Score, err error) {
 	if s.Schema != Schema {
 		return s, fmt.Errorf("%s is not a score: it has no version", path)
 	}
+	s.migrate()
 	return s, nil
 }
 

@@ -93,11 +93,7 @@ func (r Report) Write(w io.Writer) error {
 
 // result returns an invalid result that has only the first finding with the signature, even if the run tolerated it.
 func (r Report) result(h *history.History) (checking.Result, error) {
-	text, err := os.ReadFile(filepath.Join(r.Dir, reports.ResultsFile))
-	if err != nil {
-		return checking.Result{}, err
-	}
-	file, err := checking.Decode[struct{ Results []checking.Result }](text)
+	file, err := reports.ReadResults(r.Dir)
 	if err != nil {
 		return checking.Result{}, err
 	}

@@ -98,10 +98,10 @@ func run(ctx context.Context, program, out, name string, args []string) (end End
 
 // readResults reads what the run has written, however its process ended.
 func (e *Ended) readResults(dir string) {
-	switch s, err := reports.ReadSummary(dir); {
+	switch r, err := reports.ReadResults(dir); {
 	case err == nil:
-		e.Summary = &s
-		e.Trouble = reports.Trouble(dir)
+		e.Summary = &r.Summary
+		e.Trouble = r.Trouble
 	case !errors.Is(err, os.ErrNotExist):
 		e.Stderr += "\n" + err.Error()
 	}

@@ -68,7 +68,7 @@ default. [Target files](target-file.md) have a page of their own.`, []section{
 [Files](files.md) says where sunder writes these files. A moment in nanoseconds counts from the start of the run, and a
 timestamp is in the format of RFC 3339. A field that is empty, zero or false may be absent. A run's schedule.json is a
 [schedule](input-files.md#schedule).`, []section{
-		{"## results.json", "reports.results", fields},
+		{"## results.json", "reports.Results", fields},
 		{"### Summary", "reports.Summary", fields},
 		{"### Result", "checking.Result", fields},
 		{"### Finding", "checking.Finding", fields},

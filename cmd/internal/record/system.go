@@ -54,18 +54,11 @@ type Results struct {
 }
 
 func readResults(dir string) (Results, error) {
-	path := filepath.Join(dir, reports.ResultsFile)
-	text, err := os.ReadFile(path)
+	stored, err := reports.ReadResults(dir)
 	if err != nil {
 		return Results{}, err
 	}
-	r, err := checking.Decode[Results](text)
-	if err == nil && r.Summary.Target == "" {
-		err = errors.New("the summary has no target")
-	}
-	if err != nil {
-		return r, fmt.Errorf("%s is damaged: %w", path, err)
-	}
+	r := Results{Trouble: stored.Trouble, Summary: stored.Summary, Results: stored.Results}
 
 	isKnown := func(f checking.Finding) bool { return f.Known != nil && f.Known.Ref != "" }
 	if slices.ContainsFunc(r.Results, func(c checking.Result) bool { return slices.ContainsFunc(c.Findings, isKnown) }) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -70,15 +69,8 @@ func readRun(dir string) (reports.Run, error) {
 	if err != nil {
 		return reports.Run{}, err
 	}
-	text, err := os.ReadFile(filepath.Join(dir, reports.ResultsFile))
-	if err != nil {
-		return reports.Run{}, err
-	}
-	stored, err := checking.Decode[struct{ Results []checking.Result }](text)
-	if err != nil {
-		return reports.Run{}, fmt.Errorf("%s: %w", dir, err)
-	}
-	return reports.Run{Dir: dir, History: h, Results: stored.Results}, nil
+	stored, err := reports.ReadResults(dir)
+	return reports.Run{Dir: dir, History: h, Results: stored.Results}, err
 }
 
 // Of returns a run for its finding with a signature or, if that is empty, for its earliest one. That is nearest to

@@ -60,8 +60,8 @@ func (s Scores) Described() bool { return s.Schema != 0 }
 // Recover adds the false alarms and the other bugs of the attempts that have no result. Their other results do not
 // count: finding a bug ends a run sooner than missing it, so they would bias the detection rate. It writes nothing.
 //
-// A damaged file, or one of an earlier release, does not name the attempts. They are then looked for among the
-// subdirectories, and plan, which may be incomplete, helps to name their runs.
+// If the file is damaged or does not name the attempts, they are looked for among the subdirectories. The plan, which
+// may be incomplete, then helps to name their runs.
 func (s Scores) Recover(ctx context.Context, plan []score.Planned) error {
 	known := map[string]bool{}
 	for _, r := range s.Runs {
@@ -73,7 +73,7 @@ func (s Scores) Recover(ctx context.Context, plan []score.Planned) error {
 			return err
 		}
 	}
-	if s.Tested != nil {
+	if s.Described() && !s.AttemptsUnlisted {
 		return nil
 	}
 

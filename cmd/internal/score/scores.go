@@ -116,7 +116,7 @@ func (s Scores) Identify(tested record.Identity) error {
 
 // conflict says why the runs of another score cannot be counted together with these.
 func (s Scores) conflict(other score.Score) error {
-	bothNamed := s.Target != "" && other.Target != "" // early scores do not name their target
+	bothNamed := s.Target != "" && other.Target != "" // the field is optional
 	switch {
 	case bothNamed && other.Target != s.Target:
 		return fmt.Errorf("it is a score of %s, not of %s", other.Target, s.Target)

@@ -1,4 +1,4 @@
-package migrate
+package reports
 
 import (
 	"testing"
@@ -6,10 +6,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/checkers/serial"
 )
 
-func TestResults(t *testing.T) {
+func TestMigrationAddsFacts(t *testing.T) {
 	for _, tt := range []struct {
 		checker, beside, model string
 		want                   checking.Subject
@@ -21,9 +21,9 @@ func TestResults(t *testing.T) {
 		{"mine", "progress", "", ""},
 	} {
 		stored := []checking.Result{{Checker: tt.checker}, {Checker: tt.beside}}
-		got := Results(history.Test{ConsistencyModel: tt.model}, stored)[0]
+		addFacts(stored, serial.Model(tt.model))
+		got := stored[0]
 		require.Equal(t, tt.want, got.Subject, tt)
 		require.Equal(t, tt.want != "", got.FindsLostWrites, tt)
-		require.Empty(t, stored[0].Subject, "the caller's results are unchanged")
 	}
 }
