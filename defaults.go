@@ -34,7 +34,7 @@ const (
 	DefaultTimeLimit = 30 * time.Second
 	DefaultOpTimeout = time.Second
 	DefaultPatience  = 30 * time.Second // timeout of launch and of recovery
-	DefaultNemesis   = "watch"
+	DefaultNemesis   = "random-faults"
 	DefaultProfile   = "swarm" // used only by the command line
 	DefaultHold      = 2 * time.Second
 	DefaultRest      = time.Second

@@ -22,7 +22,7 @@ func TestDefaults(t *testing.T) {
 	require.Equal(t, 5, test.Nodes)
 	require.Equal(t, 30, test.Clients)
 	require.NotNil(t, test.Tide)
-	require.Equal(t, "watch", test.About.Nemesis)
+	require.Equal(t, "random-faults", test.About.Nemesis)
 	require.Equal(t, "register", test.About.Workload)
 	require.Equal(t, "local", test.About.Fleet)
 	require.Equal(t, []string{"linear", "state", "leader", "monotonic", "stored", "log", "recovery", "progress", "stats"}, test.About.Checkers)

@@ -4,7 +4,7 @@
 //	outcome, err := sunder.Run(ctx, harness.Test{Target: mine, TimeLimit: 20 * time.Second, Dir: dir})
 //
 // Only the target, the system under test, is required. The defaults are five nodes on the local fleet, the workload
-// register, and the nemesis watch, which chooses among the faults that the fleet and the target support. Under "go
+// register, and the nemesis random-faults, which uses the faults that the fleet and the target support. Under "go
 // test", call [Require].
 package sunder
 

@@ -146,7 +146,7 @@ func Lists() map[string]string {
 // Parse parses a value of --nemesis into fault streams:
 //
 //	spec    = "none" | stream { "+" stream }
-//	stream  = "swarm" | "watch" | "random-faults" | "search" | "failover" [ ":" rounds ]
+//	stream  = "swarm" | "random-faults" | "search" | "failover" [ ":" rounds ]
 //	        | nemesis { "," nemesis } [ "=" hold "/" rest [ "/" trigger ] ]
 //	nemesis = family [ ":" variant ] [ "@" selector ]
 //
@@ -155,13 +155,10 @@ func Lists() map[string]string {
 // duration of a fault and of the pause after it. The [Directors] choose their own faults and timing.
 func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream, error) {
 	var streams []fault.Stream
-	for text := range strings.SplitSeq(spec, "+") {
+	for text := range strings.SplitSeq(history.CurrentNemesis(spec), "+") {
 		name, rhythm, own := strings.Cut(text, "=")
 		if name == "" || name == noneWord {
 			continue
-		}
-		if _, taken := all[name]; !taken && name == history.NemesisTitle(watchSpec) {
-			name = watchSpec
 		}
 		if _, taken := all[failoverSpec]; !taken && strings.HasPrefix(name+":", failoverSpec+":") {
 			stream, err := all.failoverStream(text)
@@ -204,7 +201,7 @@ func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream
 // The names of the schedulers.
 const (
 	swarmSpec  = "swarm"
-	watchSpec  = "watch"
+	watchSpec  = "random-faults"
 	searchSpec = "search"
 )
 
@@ -217,8 +214,8 @@ func Directors() map[string]string {
 	return map[string]string{
 		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
 		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
-		watchSpec:    "the default, also called random-faults: swarm, and scenarios timed to elections and writes",
-		searchSpec:   "like watch, but many runs hold a server in one operation while they cause another",
+		watchSpec:    "the default: swarm, and scenarios timed to elections and writes",
+		searchSpec:   "like random-faults, but many runs hold a server in one operation while they cause another",
 	}
 }
 
@@ -319,7 +316,7 @@ func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 	family, ok := all[name]
 	switch {
 	case name == swarmSpec || name == watchSpec,
-		!ok && (name == failoverSpec || name == searchSpec || name == history.NemesisTitle(watchSpec)):
+		!ok && (name == failoverSpec || name == searchSpec):
 		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))

@@ -28,8 +28,10 @@ func (r *Results) migrate(dir string) {
 	r.Summary.migrate(r.Results)
 }
 
-// migrate fills in what the checkers of a run were about, and what they could not have found.
+// migrate renames the nemesis, and fills in what the checkers were about and what they could not have found.
 func (s *Summary) migrate(results []checking.Result) {
+	s.Nemesis = history.CurrentNemesis(s.Nemesis)
+
 	all := checkers.Default()
 	if s.Subjects == nil {
 		s.Subjects = subjectsOf(all)
@@ -112,4 +114,13 @@ func addFindings(results []checking.Result, dir string) {
 			anomaly.Name = cmp.Or(formerAnomalies[result.Checker], formerAnomalies[family], anomaly.Name)
 		}
 	}
+}
+
+// WithCurrentName returns a stored outcome under the name that its test case has now. The readers of suite.json and of
+// a record call it.
+func (o Outcome) WithCurrentName() Outcome {
+	o.Name = history.CurrentTestCase(o.Name, o.Entry)
+	o.Class = history.CurrentTestCase(o.Class, o.Entry)
+	o.ID = history.CurrentTestCase(o.ID, o.Entry)
+	return o
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/clitest"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -52,17 +53,22 @@ func TestARunOfTheCorrectRaft(t *testing.T) {
 	require.FileExists(t, report)
 }
 
-// Headlines call the default nemesis random-faults and files call it watch, whichever name was typed.
+// Headlines and files call the default nemesis random-faults, even if its former name was typed.
 func TestTheDefaultNemesisHasAPlainName(t *testing.T) {
 	clitest.Parallel(t)
 	_, stdout, stderr := typed(t, "run", "-o", t.TempDir(), "--profile=fixed", "--nodes=3", "--rate=100", "--seed=1",
-		"--nemesis=random-faults", "--time-limit=1s") // any verdict will do
+		"--nemesis=watch", "--time-limit=1s") // any verdict will do
 	require.Contains(t, stderr, "Nemesis: random-faults.")
 	require.Contains(t, stdout, "raft/register/random-faults seed 1")
 	dir := filepath.Dir(lastLine(stdout))
 	require.Contains(t, string(storedBytes(t, dir, "report.html")), "register · random-faults")
 	require.Contains(t, string(storedBytes(t, dir, "..", reports.IndexFile)), ">random-faults<")
-	require.Regexp(t, `"nemesis": *"watch"`, string(storedBytes(t, dir, "test.json")))
+	require.Contains(t, dir, "-register-random-faults-1")
+	for _, file := range []string{history.TestFile, history.ScheduleFile, reports.ResultsFile} {
+		text, _ := os.ReadFile(filepath.Join(dir, file)) // so short a run may have no schedule
+		require.NotRegexp(t, `"(nemesis|lane)": *"watch"|--nemesis watch`, string(text), file)
+	}
+	require.Regexp(t, `"nemesis": *"random-faults"`, string(storedBytes(t, dir, history.TestFile)))
 	_, _, stderr = typed(t, "run", "--nemesis", "random-faults,kill")
 	require.Contains(t, stderr, "is a scheduler")
 }

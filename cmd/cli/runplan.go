@@ -7,7 +7,6 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
-	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/target"
 )
@@ -31,7 +30,7 @@ func introducePlan(out console.Printer, p *spec.Plan, verbose bool) {
 
 	parts := fmt.Sprintf("Workload: %s (%s). Nemesis: %s.",
 		strings.ReplaceAll(t.About.Workload, ",", ", "), prose.Count(t.Clients, "client"),
-		history.NemesisTitle(t.About.Nemesis))
+		t.About.Nemesis)
 	if t.About.Bug != "" {
 		parts += " Planted bug: " + t.About.Bug + "."
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/suite"
 	"github.com/sunder-dev/sunder/harness/fleet/docker"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -55,7 +56,9 @@ func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) (id record
 	plan := sha256.New()
 	byInputs := map[string]string{}
 	for _, c := range cells {
-		fmt.Fprintf(plan, "%q %q\n", portable(c.Args()), c.Expect)
+		hashed := c
+		hashed.Nemesis = history.FormerNemesis(c.Nemesis) // stored shards have this checksum
+		fmt.Fprintf(plan, "%q %q\n", portable(hashed.Args()), c.Expect)
 
 		inputs := fmt.Sprint(c.Target, c.Flags)
 		if build, seen := byInputs[inputs]; seen {

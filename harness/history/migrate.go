@@ -11,9 +11,45 @@ import (
 // This file has all that is known about the histories of earlier releases. It is the only place where readers of a
 // history match the names of built-in faults.
 
+// formerName matches "watch", the former name of the nemesis "random-faults", in one fault stream.
+var formerName = regexp.MustCompile(`(^|,)watch($|[,:=@])`)
+
+// CurrentNemesis returns a value of --nemesis with "random-faults" in place of its former name. Call it where a flag, a
+// suite or a stored file is read.
+func CurrentNemesis(nemesis string) string {
+	streams := strings.Split(nemesis, "+")
+	for i, stream := range streams {
+		streams[i] = formerName.ReplaceAllString(stream, "${1}random-faults${2}")
+	}
+	return strings.Join(streams, "+")
+}
+
+// FormerNemesis is the inverse of [CurrentNemesis]. It is for stored checksums, which cannot be migrated.
+func FormerNemesis(nemesis string) string {
+	return strings.ReplaceAll(nemesis, "random-faults", "watch")
+}
+
+var (
+	// formerInTestCase matches the former name in the nemesis of a test case, which is the last part before its flags.
+	formerInTestCase = regexp.MustCompile(`([/+])watch($|\+)`)
+	flagsOrSeed      = regexp.MustCompile(`(?s)( [\w-]+=.*| seed \d+)?$`)
+)
+
+// CurrentTestCase is [CurrentNemesis] for the stored name, class or ID of a test case. entry is the name of its entry in
+// the suite, if that has one. The user chose that name, so it stays.
+func CurrentTestCase(name, entry string) string {
+	rest, ok := strings.CutPrefix(name, entry)
+	if !ok {
+		return name
+	}
+	end := flagsOrSeed.FindStringIndex(rest)[0]
+	return entry + formerInTestCase.ReplaceAllString(rest[:end], "${1}random-faults${2}") + rest[end:]
+}
+
 // migrate fills in the properties of a fault that earlier releases did not record.
 func (f *Fault) migrate() {
-	if f.Lane == "watch" || f.Lane == "swarm" {
+	f.Lane = CurrentNemesis(f.Lane)
+	if f.Lane == "random-faults" || f.Lane == "swarm" {
 		f.Randomized = true
 	}
 	t := &f.Took
@@ -77,6 +113,10 @@ func (f Fault) inferredMaintenance() bool {
 
 // migrate fills in the properties of a run that earlier versions of sunder recorded only as options.
 func (t *Test) migrate() {
+	t.Nemesis = CurrentNemesis(t.Nemesis)
+	if nemesis, ok := t.Options["nemesis"]; ok {
+		t.Options["nemesis"] = CurrentNemesis(nemesis)
+	}
 	for i := range t.KnownBugs {
 		t.KnownBugs[i].migrate()
 	}

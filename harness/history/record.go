@@ -2,7 +2,6 @@ package history
 
 import (
 	"encoding/json"
-	"strings"
 	"time"
 )
 
@@ -394,16 +393,4 @@ type Woken struct {
 	Version uint64 `json:"version,omitempty"`
 	// Local says that the called member waited for a change of its own state, which may be stale.
 	Local bool `json:"local,omitempty"`
-}
-
-// NemesisTitle returns a value of [Test.Nemesis] as headlines show it. The default nemesis is stored as "watch", which
-// a reader would take for a test of etcd's watches, so its title is "random-faults".
-func NemesisTitle(nemesis string) string {
-	streams := strings.Split(nemesis, "+")
-	for i, name := range streams {
-		if name == "watch" {
-			streams[i] = "random-faults"
-		}
-	}
-	return strings.Join(streams, "+")
 }

@@ -158,7 +158,7 @@ func (p *Page) addHeadline(r reports.Run) {
 	p.Title = "history"
 	if p.Known {
 		p.Title = fmt.Sprintf("%s · %s · %s · seed %d",
-			p.Test.Target, p.Test.Workload, history.NemesisTitle(p.Test.Nemesis), p.Test.Seed)
+			p.Test.Target, p.Test.Workload, p.Test.Nemesis, p.Test.Seed)
 	}
 	p.Asked = strings.TrimSpace(strings.Replace(" "+s.Variant, " bug="+s.Bug, "", 1))
 

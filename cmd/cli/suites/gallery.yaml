@@ -42,7 +42,7 @@ runs:
     expect: invalid
   - target: etcd
     workload: kv
-    nemesis: watch
+    nemesis: random-faults
     flags: {bug: etcd-lease-without-key}
     expect: invalid
   - workload: append
@@ -55,7 +55,7 @@ runs:
     expect: invalid
   - target: etcd@v3.5.7
     workload: kv
-    nemesis: watch
+    nemesis: random-faults
     seed: 13
     flags: {profile: swarm, time-limit: 60s, known-bugs: tolerate}
     expect: invalid

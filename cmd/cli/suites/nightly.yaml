@@ -72,7 +72,7 @@ runs:
     nemesis: [partition, kill, pause, unplug, loss, watch]
     seed: [1, 2]
   - target: [raft, etcd, consul]
-    nemesis: watch
+    nemesis: random-faults
     seed: [3, 4, 5]
     flags: {disk-faults: true}
   - target: [raft, etcd, consul]
@@ -114,16 +114,16 @@ runs:
     seed: [1, 2]
   - target: etcd
     workload: [kv, append, set, "bank,counter"]
-    nemesis: watch
+    nemesis: random-faults
     seed: [1, 2]
     flags: {disk-faults: true}
   - target: consul
     workload: [append, set, wait, wr, "bank,counter"]
-    nemesis: watch
+    nemesis: random-faults
     flags: {disk-faults: true}
   - target: raft
     workload: [append, wr, "bank,counter"]
-    nemesis: watch
+    nemesis: random-faults
     flags: {disk-faults: true}
 
   # The other fleets.
@@ -151,10 +151,10 @@ runs:
   - target: zookeeper
     fleet: netns
     workload: wait
-    nemesis: watch
+    nemesis: random-faults
   - target: nats
     fleet: netns
-    nemesis: watch
+    nemesis: random-faults
     seed: [1, 2]
     flags: {sync: always}
   - target: example:patroni

@@ -2,7 +2,7 @@ about: a ten-minute check that sunder works on this machine; --only local needs 
 flags: {time-limit: 15s, profile: fixed}
 runs:
   - fleet: local
-    nemesis: watch
+    nemesis: random-faults
     flags: {profile: swarm}
   - fleet: local
     nemesis: [partition, "kill,pause", mix]
@@ -16,7 +16,7 @@ runs:
     expect: invalid
   - target: etcd
     fleet: netns
-    nemesis: watch
+    nemesis: random-faults
     flags: {profile: swarm, time-limit: 20s}
   - target: etcd
     fleet: netns

@@ -180,6 +180,6 @@ runs:
   # hashicorp/raft#695: a deposed leader stores a write in its successor's term. No release has a fix.
   - target: consul@v1.21.0
     workload: register
-    nemesis: watch
+    nemesis: random-faults
     flags: {known-bugs: fail, speed: 5, time-limit: 5m, fail-fast: true}
     expect: finds:stored/diverged-log

@@ -20,7 +20,8 @@ const external = "external"
 var operations = []string{"move-leader", "compact", "defragment", "snapshot"}
 
 // reserved are the names that a file's faults cannot have.
-var reserved = append([]string{external, "none", "watch", "swarm", "mix", "deep", history.FHeal}, operations...)
+var reserved = append(
+	[]string{external, "none", "random-faults", "watch", "swarm", "mix", "deep", history.FHeal}, operations...)
 
 // families returns the faults that a run can name: those of the file, and the operations.
 func (f *File) families() nemesis.Families {

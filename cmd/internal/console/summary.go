@@ -147,7 +147,7 @@ func (p Printer) story(s Summary) {
 func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 	word, about := strings.ToUpper(v.String()), ""
 	if t, ok := h.Test(); ok {
-		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, history.NemesisTitle(t.Nemesis), t.Seed)
+		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, t.Nemesis, t.Seed)
 	}
 	if shortened := h.Notes().Shortened(); shortened != "" {
 		about += "; " + shortened

@@ -56,7 +56,9 @@ func (r Reproducer) WithRate(rate Rate) Reproducer {
 }
 
 // IsMeasured reports whether the reproducer has a rate that belongs to it as it stands.
-func (r Reproducer) IsMeasured() bool { return r.Rate.Tries > 0 && r.Rate.Of == r.checksum() }
+func (r Reproducer) IsMeasured() bool {
+	return r.Rate.Tries > 0 && (r.Rate.Of == r.checksum() || r.Rate.Of == r.formerChecksum())
+}
 
 // checksum covers what its rate depends on, apart from the fleet. It is the same before and after the file is written,
 // and wherever that is read. Of its own server it covers only the name, because a fix may change that server in place.

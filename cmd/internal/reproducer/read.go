@@ -66,6 +66,7 @@ func ReadStored(path string) (r Reproducer, _ error) {
 		return r, err
 	}
 
+	r.migrate()
 	r.Version = Version
 	r.path = path
 	r.wrap = doc.Wrap

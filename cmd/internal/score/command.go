@@ -266,7 +266,8 @@ func (f *Flags) Plan() (cells []Cell, former *score.Score, err error) {
 		}
 		former = &s
 	}
-	for _, p := range f.profiles {
+	for i, p := range f.profiles {
+		f.profiles[i] = score.CurrentProfile(p)
 		if strings.TrimSpace(p) == "" {
 			return nil, nil, errors.New("--profile must not be empty")
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
-	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/nemesis"
@@ -122,16 +121,4 @@ func (s *Spec) mayNeed(test *harness.Test, known []harness.Demand) (needs []capa
 		needs = append(needs, capability.NodeFileNames)
 	}
 	return target.CapabilitiesOn(needs, test.Target) // the target may be exempt from some faults
-}
-
-// storedNemesis returns the nemesis as files record it. The default has one name there, so that its runs share a row of
-// the index, whichever name was typed.
-func (s *Spec) storedNemesis() string {
-	streams := strings.Split(s.Nemesis, "+")
-	for i, name := range streams {
-		if _, taken := s.Parts.Nemeses[name]; !taken && name == history.NemesisTitle(sunder.DefaultNemesis) {
-			streams[i] = sunder.DefaultNemesis
-		}
-	}
-	return strings.Join(streams, "+")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // defaultApart is a typical latency between neighbouring regions.
@@ -23,8 +24,8 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.StringVar(&s.Workload, "workload", "register",
 		"what clients do: "+workloads+"; join several with commas")
 	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
-		"'a,b' alternates faults and 'a+b' overlaps them; 'random-faults', or 'watch', uses all safe faults; "+
-		"'none' turns faults off")
+		"'a,b' alternates faults and 'a+b' overlaps them; 'random-faults' uses all safe faults; 'none' turns faults off")
+	flags.Lookup("nemesis").Value = nemesisValue{flags.Lookup("nemesis").Value}
 	flags.IntVar(&s.Nodes, "nodes", sunder.DefaultNodes, "number of nodes")
 	flags.IntSliceVar(&s.Sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
 	flags.DurationVar(&s.SitesApart, "sites-apart", defaultApart, "one-way latency between sites")
@@ -76,6 +77,11 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
 		"least tried, and the history records the failpoints that were passed; the file is only read")
 }
+
+// nemesisValue is a string that accepts the former name of the default nemesis.
+type nemesisValue struct{ pflag.Value }
+
+func (v nemesisValue) Set(text string) error { return v.Value.Set(history.CurrentNemesis(text)) }
 
 // pairsValue is a map of package pflag that refuses the lines which that would drop.
 type pairsValue struct{ pflag.Value }

@@ -218,7 +218,7 @@ func (s *Spec) newTest(target Target, chosen []workload.Named, about history.Tes
 	about.Target = strings.TrimSuffix(target.Name+"@"+strings.Join(target.Versions, ","), "@")
 	about.Workload = s.Workload
 	about.Bug = strings.Join(s.Bugs, ",")
-	about.Nemesis = s.storedNemesis()
+	about.Nemesis = s.Nemesis
 	if s.Manual {
 		about.Nemesis = strings.TrimPrefix(about.Nemesis+"+"+ManualNemesis, "none+")
 	}

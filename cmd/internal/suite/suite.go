@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -336,6 +337,7 @@ func (e entry) cells(
 		for _, fleet := range or(e.Fleet, impliedFleet(flags)) {
 			for _, workload := range or(e.Workload, asRun) {
 				for _, nemesis := range or(e.Nemesis, asRun) {
+					nemesis = history.CurrentNemesis(nemesis)
 					for _, text := range or(e.Seed, "1") {
 						seed, err := strconv.ParseUint(text, 10, 64)
 						if err != nil {

@@ -90,7 +90,10 @@ func CurrentClass(stored string, tonight []string) string {
 		return stored
 	}
 	for _, class := range tonight {
-		former := strings.Replace(class, "/(default)/", "/register/", 1)
+		if history.FormerNemesis(class) == stored {
+			return class
+		}
+		former := strings.Replace(history.FormerNemesis(class), "/(default)/", "/register/", 1)
 		if strings.Replace(former, "/(default)", "/mix", 1) == stored {
 			return class
 		}

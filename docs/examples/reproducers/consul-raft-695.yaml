@@ -4,7 +4,7 @@ about: A deposed leader that is held at a failpoint stores a write in its succes
 finding: wire/diverged-log
 target: consul@v1.21.0
 workload: register
-nemesis: watch
+nemesis: random-faults
 flags:
   known-bugs: fail:hashicorp/raft#695
   nodes: 3

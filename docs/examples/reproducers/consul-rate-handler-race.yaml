@@ -3,7 +3,7 @@ version: 1
 about: A starting server sets a field of its rate limiter without a lock, while a request reads it.
 finding: log/panic/warning-data-race/rate-handler-allow-and-rate-handler-register
 target: consul@v1.22.7+race
-nemesis: watch
+nemesis: random-faults
 flags:
   known-bugs: fail:consul/rate-handler-race
 needs: [race-detector]
