@@ -153,7 +153,8 @@ func ReadSuite(dir string) (s Suite, err error) {
 	if err := json.Unmarshal(b, &s); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}
-	for _, o := range s.Outcomes {
+	for i, o := range s.Outcomes {
+		s.Outcomes[i] = o.WithCurrentName()
 		if !slices.Contains(Statuses(), o.Status) {
 			return s, fmt.Errorf("%s: run %q has the unknown status %q", path, o.Name, o.Status)
 		}

@@ -60,7 +60,8 @@ func requireWhole(t *testing.T, written []byte, read any) {
 	t.Helper()
 	rewritten, err := json.Marshal(read)
 	require.NoError(t, err)
-	lost, err := stored.Lost(written, rewritten)
+	former := func(text []byte) []byte { return []byte(history.FormerNemesis(string(text))) } // readers rename it
+	lost, err := stored.Lost(former(written), former(rewritten))
 	require.NoError(t, err)
 	lost = slices.DeleteFunc(lost, func(path string) bool { return path == ".summary.new_leader_ns" }) // it was removed
 	require.Empty(t, lost, "%T drops or changes these fields", read)

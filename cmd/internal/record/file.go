@@ -137,6 +137,7 @@ func (r *Record) apply(e entry) error {
 		if err := e.Plan.validate(); err != nil {
 			return err
 		}
+		e.Plan.renameCases()
 		r.Jobs = append(r.Jobs, Job{Plan: *e.Plan, State: Running})
 	case e.Job < 1 || e.Job > len(r.Jobs):
 		return errors.New("it belongs to no plan")
