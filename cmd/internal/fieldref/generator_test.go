@@ -28,8 +28,10 @@ type page struct {
 // struct without a section appear in the table of the struct that contains it.
 type section struct {
 	heading, typeName string
-	table             func(g *generator, pkg string, t *doc.Type) string
+	table             table
 }
+
+type table func(g *generator, pkg string, t *doc.Type) string
 
 type generator struct {
 	packages map[string]*doc.Package
@@ -136,6 +138,33 @@ func fields(g *generator, pkg string, t *doc.Type) string {
 	return tableHead + g.rows(pkg, "", fieldsOf(definition(t)))
 }
 
+// onlyFields is like fields, for the keys in a list. Keys that share a comment go with the first of them.
+func onlyFields(keys string) table { return someFields(keys, true) }
+
+// fieldsExcept is like fields, for the keys that are not in a list.
+func fieldsExcept(keys string) table { return someFields(keys, false) }
+
+func someFields(list string, keepListed bool) table {
+	return func(g *generator, pkg string, t *doc.Type) string {
+		keys := strings.Fields(list)
+		var kept []field
+		listed := false
+		for _, f := range fieldsOf(definition(t)) {
+			if f.comment != "" {
+				listed = slices.Contains(keys, f.key)
+				keys = slices.DeleteFunc(keys, func(key string) bool { return key == f.key })
+			}
+			if listed == keepListed {
+				kept = append(kept, f)
+			}
+		}
+		if len(keys) > 0 {
+			g.problems = append(g.problems, fmt.Sprintf("%s: no row of %s begins with %s", pkg, t.Name, keys))
+		}
+		return tableHead + g.rows(pkg, "", kept)
+	}
+}
+
 // variables is the table of the data of a template.
 func variables(g *generator, pkg string, t *doc.Type) string {
 	all := fieldsOf(definition(t))
@@ -159,24 +188,6 @@ func eventFields(g *generator, pkg string, t *doc.Type) string {
 		all[i].key = strings.ToLower(all[i].key)
 	}
 	return tableHead + g.rows(pkg, "", all)
-}
-
-var noteConstant = regexp.MustCompile(`^F[A-Z]`)
-
-// notes is the table of the constants that name a history's notes, such as history.FTest.
-func notes(g *generator, _ string, _ *doc.Type) string {
-	var rows []string
-	for _, group := range g.packages["history"].Consts {
-		for _, spec := range group.Decl.Specs {
-			c := spec.(*ast.ValueSpec)
-			if name := c.Names[0].Name; noteConstant.MatchString(name) && name != "FHeal" { // a heal is a fault event
-				value := strings.ReplaceAll(types.ExprString(c.Values[0]), `"`, "`")
-				rows = append(rows, row(value, g.translate("history", name, cmp.Or(c.Comment.Text(), group.Doc), nil)))
-			}
-		}
-	}
-	slices.Sort(rows)
-	return "| `f` | process and value |\n| --- | --- |\n" + strings.Join(rows, "")
 }
 
 func row(cells ...string) string {

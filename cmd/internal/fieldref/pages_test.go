@@ -18,8 +18,8 @@ const root = "../../.."
 // packages are the directories that declare the types of the formats.
 var packages = []string{
 	"checkers/checking", "checkers/liveness", "checkers/serial", "cmd/internal/attach", "cmd/internal/checkflags",
-	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/ledger", "cmd/internal/reproducer", "cmd/internal/suite",
-	"harness/fault", "harness/history", "harness/node", "reports/internal/goals", "nemesis", "reports", "reports/score",
+	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/reproducer", "cmd/internal/suite",
+	"harness/fault", "harness/history", "harness/node", "reports/internal/goals", "reports", "reports/score",
 	"reports/story", "targets/described",
 }
 
@@ -27,7 +27,8 @@ var pages = []page{
 	{"target-file.md", `# Fields of a target file
 
 [Target files](../your-system/target-files.md) explains these fields with examples. A duration has a unit, as in 500ms
-or 2m. A boolean is false by default, unless its description says otherwise.`, []section{
+or 2m. A boolean is false by default, unless its description says otherwise. A file may state its
+[version](files.md#versions).`, []section{
 		{"## Top level", "described.Description", fields},
 		{"## Build", "described.Build", fields},
 		{"## Request", "described.Request", fields},
@@ -48,7 +49,7 @@ or 2m. A boolean is false by default, unless its description says otherwise.`, [
 	{"input-files.md", `# Fields of input files
 
 These files are YAML, and an unknown field is an error. A duration has a unit, as in 500ms or 2m. A boolean is false by
-default. [Target files](target-file.md) have a page of their own.`, []section{
+default. Each file may state its [version](files.md#versions). [Target files](target-file.md) have a page of their own.`, []section{
 		{"## sunder.yaml", "cmdline.defaultFlags", nil},
 		{"## Suite", "suite.file", fields},
 		{"### Suite entry", "suite.entry", fields},
@@ -67,61 +68,29 @@ default. [Target files](target-file.md) have a page of their own.`, []section{
 
 [Files](files.md) says where sunder writes these files. A moment in nanoseconds counts from the start of the run, and a
 timestamp is in the format of RFC 3339. A field that is empty, zero or false may be absent. A run's schedule.json is a
-[schedule](input-files.md#schedule).`, []section{
+[schedule](input-files.md#schedule).
+
+Your programs can rely on the fields on this page. Other fields and files are for sunder itself, and may change.`, []section{
 		{"## results.json", "reports.Results", fields},
-		{"### Summary", "reports.Summary", fields},
-		{"### Result", "checking.Result", fields},
-		{"### Finding", "checking.Finding", fields},
-		{"### Known bug", "history.KnownBug", fields},
+		{"### Summary", "reports.Summary", fieldsExcept(`missed unrelated any_workload any_size episodes had blind formerly
+			unproved complete subjects api_coverage`)},
+		{"### Result", "checking.Result", onlyFields("checker workload verdict why reason findings took_ns tolerated unchecked")},
+		{"### Finding", "checking.Finding", fieldsExcept("formerly precondition")},
+		{"### Known bug", "history.KnownBug", onlyFields("id ref about signatures fixed_in tolerated")},
 		{"### Story", "story.Story", fields},
 		{"### Failover", "liveness.Failover", fields},
 		{"### Failover sample", "liveness.FailoverSample", fields},
 		{"### Availability", "liveness.Availability", fields},
 		{"### Distribution", "liveness.Distribution", fields},
-		{"## test.json", "history.Test", fields},
-		{"## suite.json", "reports.Suite", fields},
-		{"## score.json", "score.Score", fields},
-		{"## ledger.json", "ledger.Ledger", fields},
+		{"## test.json", "history.Test", onlyFields(`version started target nodes server_version race_detector clients
+			checkers command settings warnings unchecked options build`)},
+		{"## suite.json", "reports.Suite", fieldsExcept("tested other_dirs")},
+		{"## score.json", "score.Score", fieldsExcept("former tested missing")},
 		{"## Compared figure", "reports.Figure", fields},
 		{"## Compared test case", "reports.Comparison", fields},
-		{"## Undo journal", "attach.journal", fields},
 		{"## History event", "history.Event", eventFields},
 		{"### Fault event", "history.FaultEvent", fields},
 		{"### Impact", "history.Impact", fields},
-		{"## Notes", "", notes},
-		{"### Alarm", "history.Alarm", fields},
-		{"### Backtrace", "history.Backtrace", fields},
-		{"### Alias", "history.Alias", fields},
-		{"### Capacity", "history.Capacity", fields},
-		{"### Claim", "history.Claim", fields},
-		{"### CPU wait", "history.CPUWait", fields},
-		{"### Exit", "history.Exit", fields},
-		{"### Failpoints", "history.Failpoints", fields},
-		{"### Final calls", "history.Last", fields},
-		{"### Guarded write", "history.Guarded", fields},
-		{"### Hang", "history.Hang", fields},
-		{"### Hash", "history.Hash", fields},
-		{"### Interference", "history.Interference", fields},
-		{"### Leadership turn", "history.Leadership", fields},
-		{"### Live finding", "history.Finding", fields},
-		{"### Log state", "history.LogState", fields},
-		{"### Logged step", "history.Told", fields},
-		{"### Lost lock", "history.Lost", fields},
-		{"### Machine load", "history.Machine", fields},
-		{"### Stall", "history.Stall", fields},
-		{"### Members", "history.Members", fields},
-		{"### Message", "history.Message", fields},
-		{"### Phase", "history.Phase", nil},
-		{"### Probe", "history.Probe", fields},
-		{"### Unanswered calls", "history.Unanswered", fields},
-		{"### Recovery", "history.Recovery", fields},
-		{"### Gap", "history.Gap", fields},
-		{"### Reload", "history.Reload", fields},
-		{"### Restore", "history.Restore", fields},
-		{"### Status", "history.Status", fields},
-		{"### Stored state", "history.Stored", fields},
-		{"### Tap", "history.Tap", fields},
-		{"### Upgrade", "history.Upgrade", fields},
 	}},
 }
 
