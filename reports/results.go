@@ -103,8 +103,8 @@ func ReadResults(dir string) (Results, error) {
 	}
 
 	r, err := checking.Decode[Results](text)
-	if err == nil && r.Summary.Target == "" {
-		err = errors.New("the summary has no target")
+	if err == nil && r.Summary.Target == "" && r.Summary.Why == "" { // an imported history has no target
+		err = errors.New("it has no summary")
 	}
 	if err != nil {
 		return Results{}, fmt.Errorf("%s is damaged: %w", path, err)
