@@ -122,7 +122,7 @@ func TestParse(t *testing.T) {
 
 func TestSchedulerSpecs(t *testing.T) {
 	for spec, want := range map[string]string{
-		"watch:fast": `watch has no variant "fast"`, "swarm=1s/1s": "swarm chooses its own timing",
+		"watch:fast": `random-faults has no variant "fast"`, "swarm=1s/1s": "swarm chooses its own timing",
 		"watch,kill": "watch is a scheduler", "watch@leader": "watch is a scheduler",
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)

@@ -107,6 +107,7 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 		if err != nil {
 			return nil, faultError(text, path, i, err)
 		}
+		item.Lane = history.CurrentNemesis(item.Lane)
 		s.Faults = append(s.Faults, item)
 	}
 	return s, nil

@@ -14,6 +14,7 @@ func TestExpectationsIgnoreRulesThatTheyDoNotName(t *testing.T) {
 	s := Summary{
 		Verdict: checking.Invalid, Why: "a write was lost",
 		Violated: []string{"linear", "wire"}, Signatures: []string{"linear/lost-write"},
+		Subjects: map[string]checking.Subject{"wire": checking.RaftRules},
 	}
 	for _, tt := range []struct {
 		expect  Expectation
@@ -95,7 +96,7 @@ func TestJudge(t *testing.T) {
 		{"lacks:" + stale, []change{invalid, cut}, "", Failed, ""},
 		{"lacks:" + stale, []change{tolerated}, "", Failed, ""},
 		{"lacks:log/panic", []change{invalid, unconfirmed}, "", Unknown, checking.TestedTooLittle},
-		// Summaries of earlier releases do not say which checkers were complete.
+		// The migration infers which checkers were complete.
 		{"lacks:log/panic", []change{invalid}, "", Passed, ""},
 		{"lacks:linear/lost-write", []change{invalid}, "", Unknown, checking.StoppedAtFinding},
 	} {
@@ -103,6 +104,7 @@ func TestJudge(t *testing.T) {
 		for _, apply := range tt.run {
 			apply(&s)
 		}
+		s.migrate([]checking.Result{{Checker: "linear", Verdict: s.Verdict}, {Checker: "log", Verdict: checking.Valid}})
 		status, reason, _ := tt.expect.Judge(s, tt.trouble)
 		require.Equal(t, tt.status, status, "case %d", i)
 		require.Equal(t, tt.reason, reason, "case %d", i)

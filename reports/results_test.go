@@ -28,7 +28,7 @@ func TestResults(t *testing.T) {
 	require.NoError(t, run.WriteResults())
 	b, err := os.ReadFile(filepath.Join(dir, ResultsFile))
 	require.NoError(t, err)
-	var out results
+	var out Results
 	require.NoError(t, json.Unmarshal(b, &out))
 	require.Equal(t, checking.Invalid, out.Verdict)
 	require.Equal(t, "out of paper", Trouble(dir))

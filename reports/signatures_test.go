@@ -24,7 +24,7 @@ func TestExpectationsOfSignatures(t *testing.T) {
 		{"finds:" + stale, found(other), Failed},
 		{"finds:" + stale, Summary{Verdict: checking.Valid}, Failed},
 		{"lacks:" + stale, found(other), Passed},
-		{"lacks:" + stale, Summary{Verdict: checking.Valid}, Passed},
+		{"lacks:" + stale, Summary{Verdict: checking.Valid, Complete: []string{"linear"}}, Passed},
 		{"lacks:" + stale, found(other, stale), Failed},
 		{"lacks:" + stale, Summary{Why: "too few calls"}, Unknown},
 	} {

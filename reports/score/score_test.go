@@ -84,13 +84,14 @@ func TestMergeAndSave(t *testing.T) {
 	require.Len(t, s.Runs, n+1, "what is there is not added twice")
 	require.Equal(t, []string{"swarm", "fixed", "other"}, s.Profiles)
 	require.True(t, s.Has("other", "easy", 1))
+	s.Tested = map[string]string{"target raft": "v1"}
 	require.NoError(t, s.Save(dir))
 	again, err := Read(dir)
 	require.NoError(t, err)
 	require.Equal(t, s, again)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, File), []byte(`{"schema":2}`), 0o600))
 	_, err = Read(dir)
-	require.ErrorContains(t, err, "reads only version 1")
+	require.ErrorContains(t, err, "reads only up to version 1; upgrade sunder")
 }
 
 func TestPage(t *testing.T) {

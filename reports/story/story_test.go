@@ -311,7 +311,8 @@ func TestStoryIsOfTheWorstViolation(t *testing.T) {
 	require.Equal(t, Violation, own.Class)
 	require.Equal(t, "Violation: a sum is too small.", own.Headline)
 	require.NotEmpty(t, own.Facts)
-	dead := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Why: "the cluster does not recover: n1 has no leader"}})
+	outage := checking.Finding{Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: "the cluster does not recover: n1 has no leader"}}
+	dead := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Findings: []checking.Finding{outage}}})
 	require.Equal(t, NoRecovery, dead.Class)
 	require.Equal(t, "No recovery: the cluster does not recover: n1 has no leader.", dead.Headline)
 	slow := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Why: "the first call succeeded 12 s after the last heal"}})
@@ -320,7 +321,7 @@ func TestStoryIsOfTheWorstViolation(t *testing.T) {
 	odd := checking.Result{Checker: "linear", Verdict: checking.Invalid, Why: "odd", Attach: []checking.Attachment{
 		{Kind: checking.KindTimeline, Data: json.RawMessage(`{"key":"k","ops":[{"index":9999,"culprit":true}]}`)},
 	}}
-	require.Equal(t, NotLinearizable, Of(h, []checking.Result{odd}).Class)
+	require.Equal(t, Violation, Of(h, []checking.Result{odd}).Class)
 }
 
 // The guide quotes a story of the gallery verbatim.

@@ -24,7 +24,7 @@ func TestRunsHaveAGroupOfTheirOwn(t *testing.T) {
 
 func TestRunInReadsTheResultsOfAKilledRun(t *testing.T) {
 	dir := t.TempDir()
-	program := clitest.Shim(t, `echo '{"summary":{"target":"raft","verdict":"invalid"}}' >"${5#--dir=}/results.json"
+	program := clitest.Shim(t, `echo '{"summary":{"target":"raft","verdict":"invalid"}}' >"${5#--run-dir=}/results.json"
 kill -9 $$`)
 
 	end, err := child.RunIn(t.Context(), program, dir, nil)

@@ -62,7 +62,7 @@ func TestMistakesInAFile(t *testing.T) {
 	for text, want := range map[string]string{
 		"target: etcd":                                     "names no finding",
 		"finding: a/b\nsteps: []":                          "steps",
-		"finding: a/b\nversion: 2":                         "only version 1",
+		"finding: a/b\nversion: 2":                         "only up to version 1; upgrade sunder",
 		"finding: a/b\nflags: {out: /tmp}":                 "flags.out: a reproducer cannot have this",
 		"finding: a/b\nflags: {target: etcd}":              "flags.target: a reproducer cannot have this",
 		"finding: a/b\nrate: {hits: 6, tries: 5}":          "6 of 5 tries is not a rate",

@@ -48,7 +48,7 @@ func TestShard(t *testing.T) {
 
 // pretend is a fake `sunder run` whose results and exit code depend on the bug's name.
 const pretend = `
-while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --dir=*) dir=${1#*=};; --bug) bug=$2;; esac; shift; done
+while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --run-dir=*) dir=${1#*=};; --bug) bug=$2;; esac; shift; done
 dir=${dir:-$out/run-$$}; mkdir -p $dir
 touch $dir/history.jsonl
 case "$bug" in
@@ -121,7 +121,7 @@ func runOne(t *testing.T, r Runner, c Cell) score.Run {
 
 func TestAnAttemptIsRecordedBeforeItStarts(t *testing.T) {
 	out := t.TempDir()
-	program := clitest.Shim(t, `cp "$4/score.json" "${5#--dir=}"; exit 1`)
+	program := clitest.Shim(t, `cp "$4/score.json" "${5#--run-dir=}"; exit 1`)
 	r := Runner{Program: program, Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) {}}
 	var s score.Score
 	require.NoError(t, r.Run(t.Context(), Plan([]string{"swarm"}, nil, 2, "raft", 1, 1), &s))
