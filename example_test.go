@@ -40,5 +40,5 @@ func ExampleWithDefaults() {
 		log.Fatal(err)
 	}
 	fmt.Println(test.Nodes, test.Clients, test.About.Fleet, test.About.Workload, test.About.Nemesis)
-	// Output: 5 30 local register watch
+	// Output: 5 30 local register random-faults
 }

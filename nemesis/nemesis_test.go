@@ -123,7 +123,7 @@ func TestParse(t *testing.T) {
 func TestSchedulerSpecs(t *testing.T) {
 	for spec, want := range map[string]string{
 		"watch:fast": `random-faults has no variant "fast"`, "swarm=1s/1s": "swarm chooses its own timing",
-		"watch,kill": "watch is a scheduler", "watch@leader": "watch is a scheduler",
+		"watch,kill": "random-faults is a scheduler", "random-faults@leader": "random-faults is a scheduler",
 	} {
 		_, err := Default().Parse(spec, time.Second, time.Second)
 		require.ErrorContains(t, err, want)

@@ -108,8 +108,8 @@ func TestFormerNemesisInShards(t *testing.T) {
 // The night has no run that could show the findings again, so they stay with the test cases that found them.
 func TestFormerNemesisInAMemory(t *testing.T) {
 	inFormerFiles(t)
-	fixed := strings.Replace(string(storedBytes(t, "night.yaml")), "time-limit: 3s, rate: 1000, nodes: 3, bug: cas-unchecked",
-		"time-limit: 1s, rate: 100, nodes: 1", 1)
+	fixed := strings.Replace(string(storedBytes(t, "night.yaml")),
+		"time-limit: 3s, rate: 1000, nodes: 3, bug: cas-unchecked", "time-limit: 1s, rate: 100, nodes: 1", 1)
 	require.NoError(t, os.WriteFile("night.yaml", []byte(fixed), 0o644))
 
 	typed(t, "suite", "night.yaml", "-o", "next", "--memory", "memory", "--repeat-budget", "0s") // any verdict will do

@@ -78,7 +78,8 @@ func TestANewerJournalIsRefused(t *testing.T) {
 		t.Error("the cluster was contacted")
 	}))
 	defer member.Close()
-	require.NoError(t, os.WriteFile("attach.yaml", fmt.Appendf(nil, "cluster: c1\nnodes: {n1: {client: %q}}", member.URL), 0o644))
+	file := fmt.Appendf(nil, "cluster: c1\nnodes: {n1: {client: %q}}", member.URL)
+	require.NoError(t, os.WriteFile("attach.yaml", file, 0o644))
 
 	config, err := os.UserConfigDir()
 	require.NoError(t, err)

@@ -35,8 +35,8 @@ var (
 	flagsOrSeed      = regexp.MustCompile(`(?s)( [\w-]+=.*| seed \d+)?$`)
 )
 
-// CurrentTestCase is [CurrentNemesis] for the stored name, class or ID of a test case. entry is the name of its entry in
-// the suite, if that has one. The user chose that name, so it stays.
+// CurrentTestCase is [CurrentNemesis] for the stored name, class or ID of a test case. entry is the name of its entry
+// in the suite, if that has one. The user chose that name, so it stays.
 func CurrentTestCase(name, entry string) string {
 	rest, ok := strings.CutPrefix(name, entry)
 	if !ok {

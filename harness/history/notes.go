@@ -32,7 +32,7 @@ type Notes struct {
 	// Probes has the outcomes of the probes, and CPUWaits how long the members waited for a processor.
 	Probes   []Said[Probe]
 	CPUWaits []Said[CPUWait]
-	// Stalls has the long delays of the controller. Earlier releases recorded only the longest, in Machine.
+	// Stalls has the long delays of the controller. Machine has the longest, even if this is empty.
 	Stalls []Said[Stall]
 	// Hangs has what the nodes were doing when some member was stuck, or did not recover.
 	Hangs []Said[Hang]

@@ -311,8 +311,9 @@ func TestStoryIsOfTheWorstViolation(t *testing.T) {
 	require.Equal(t, Violation, own.Class)
 	require.Equal(t, "Violation: a sum is too small.", own.Headline)
 	require.NotEmpty(t, own.Facts)
-	outage := checking.Finding{Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: "the cluster does not recover: n1 has no leader"}}
-	dead := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Findings: []checking.Finding{outage}}})
+	outage := checking.Anomaly{Name: checking.NoRecovery, Why: "the cluster does not recover: n1 has no leader"}
+	findings := []checking.Finding{{Anomaly: outage}}
+	dead := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Findings: findings}})
 	require.Equal(t, NoRecovery, dead.Class)
 	require.Equal(t, "No recovery: the cluster does not recover: n1 has no leader.", dead.Headline)
 	slow := Of(h, []checking.Result{{Checker: "recovery", Verdict: checking.Invalid, Why: "the first call succeeded 12 s after the last heal"}})

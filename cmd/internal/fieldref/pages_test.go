@@ -49,7 +49,8 @@ or 2m. A boolean is false by default, unless its description says otherwise. A f
 	{"input-files.md", `# Fields of input files
 
 These files are YAML, and an unknown field is an error. A duration has a unit, as in 500ms or 2m. A boolean is false by
-default. Each file may state its [version](files.md#versions). [Target files](target-file.md) have a page of their own.`, []section{
+default. Each file may state its [version](files.md#versions). [Target files](target-file.md) have a page of their
+own.`, []section{
 		{"## sunder.yaml", "cmdline.defaultFlags", nil},
 		{"## Suite", "suite.file", fields},
 		{"### Suite entry", "suite.entry", fields},
@@ -70,11 +71,13 @@ default. Each file may state its [version](files.md#versions). [Target files](ta
 timestamp is in the format of RFC 3339. A field that is empty, zero or false may be absent. A run's schedule.json is a
 [schedule](input-files.md#schedule).
 
-Your programs can rely on the fields on this page. Other fields and files are for sunder itself, and may change.`, []section{
+Your programs can rely on the fields on this page. Other fields and files are for sunder itself, and may
+change.`, []section{
 		{"## results.json", "reports.Results", fields},
 		{"### Summary", "reports.Summary", fieldsExcept(`missed unrelated any_workload any_size episodes had blind formerly
 			unproved complete subjects api_coverage`)},
-		{"### Result", "checking.Result", onlyFields("checker workload verdict why reason findings took_ns tolerated unchecked")},
+		{"### Result", "checking.Result", onlyFields(`checker workload verdict why reason findings took_ns tolerated
+			unchecked`)},
 		{"### Finding", "checking.Finding", fieldsExcept("formerly precondition")},
 		{"### Known bug", "history.KnownBug", onlyFields("id ref about signatures fixed_in tolerated")},
 		{"### Story", "story.Story", fields},

@@ -180,6 +180,7 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 	switch {
 	case len(s.Signatures) > 0:
 		s.Verdict = checking.Invalid
+		s.Complete = []string{"log"}
 	case cutShort && s.Exits == nil:
 		s.Reason = checking.CutShort
 	case r.Reason != "":
