@@ -61,9 +61,12 @@ func TestBadUsage(t *testing.T) {
 		args []string
 		says string
 	}{
-		"command":          {[]string{"walk"}, "there is no command"},
-		"profile":          {[]string{"run", "--profile", "calm"}, `unknown profile "calm"; use one of failover, fixed, search, swarm`},
-		"rhythm":           {[]string{"run", "--nemesis", "watch", "--hold", "1s"}, "random-faults chooses the duration of faults itself; remove them"},
+		"command": {[]string{"walk"}, "there is no command"},
+		"profile": {[]string{"run", "--profile", "calm"}, `unknown profile "calm"; use one of failover, fixed, search, swarm`},
+		"rhythm": {
+			[]string{"run", "--nemesis", "watch", "--hold", "1s"},
+			"random-faults chooses the duration of faults itself; remove them",
+		},
 		"rate of tides":    {[]string{"run", "--load", "tides", "--rate", "9"}, "remove --rate, or use --load steady"},
 		"load":             {[]string{"run", "--load", "heavy"}, `--load: unknown load "heavy"; use one of steady, tides`},
 		"flag":             {[]string{"run", "--nods", "3"}, "unknown flag: --nods"},

@@ -62,7 +62,10 @@ func TestRunHelp(t *testing.T) {
 		args       string
 		has, lacks []string
 	}{
-		{"", []string{"Common flags: --target", "number of nodes (default randomized)", "(default random-faults)"}, []string{"--serializable", "--keys", "--run-dir"}},
+		{
+			"", []string{"Common flags: --target", "number of nodes (default randomized)", "(default random-faults)"},
+			[]string{"--serializable", "--keys", "--run-dir"},
+		},
 		{"--profile fixed", []string{"number of nodes (default 5)", "(default mix)"}, []string{"(default randomized)"}},
 		{"--verbose", []string{"every few seconds (default tides)"}, []string{"More flags", "docs/"}},
 		{"--target zookeeper", []string{"Options of target zookeeper: --consistency", "linear"}, []string{"stale (", "consistent", "--serializable"}},

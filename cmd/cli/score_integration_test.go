@@ -33,7 +33,8 @@ func statusesOf(runs []score.Run) map[string]score.Status {
 func TestAScoreFindsABug(t *testing.T) {
 	clitest.Parallel(t)
 	out := t.TempDir()
-	stdout := requireExit(t, child.Valid, scoreWithoutFaults(out, "--bugs cas-unchecked --control-runs 0 --time-limit 3m")...)
+	const flags = "--bugs cas-unchecked --control-runs 0 --time-limit 3m"
+	stdout := requireExit(t, child.Valid, scoreWithoutFaults(out, flags)...)
 	require.Regexp(t, `cas-unchecked +found in  1 of 1 `, stdout)
 	s, err := score.Read(out)
 	require.NoError(t, err)

@@ -43,7 +43,9 @@ func TestMisspeltExpectations(t *testing.T) {
 	require.Empty(t, checkflags.AbsentCheckers("valid", ran))
 	require.Equal(t, []string{"this run has no checker kv, so nothing can match kv/stale-read"}, checkflags.AbsentCheckers("lacks:log/panic,kv/stale-read", ran))
 
-	panicked := reports.Summary{Verdict: checking.Invalid, Signatures: []string{"log/panic/x"}}
+	panicked := reports.Summary{
+		Verdict: checking.Invalid, Signatures: []string{"log/panic/x"}, Complete: []string{"log"},
+	}
 	require.NotEmpty(t, reports.Expectation("lacks:log/panic").Unmet(panicked))
 	require.Empty(t, reports.Expectation("lacks:log/panic/y").Unmet(panicked))
 }
