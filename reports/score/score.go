@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -45,6 +46,8 @@ type Score struct {
 	Damaged map[string]string `json:"damaged,omitempty"`
 	// OtherBugs lists what searches for a planted bug found besides it, in any attempt. Each fails the score.
 	OtherBugs []OtherBug `json:"other_bugs,omitempty"`
+	// AttemptsUnlisted says that the score's directory may have unfinished attempts that Missing does not name.
+	AttemptsUnlisted bool `json:"-"`
 }
 
 // OtherBug is a violation that the planted bug of a search does not explain: the server's own bug, or a false alarm.
@@ -156,12 +159,13 @@ func Read(path string) (s Score, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err := json.Unmarshal(b, &s); err != nil {
+	if err := cmp.Or(history.CheckVersion(history.VersionOf(b, "schema"), Schema), json.Unmarshal(b, &s)); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}
 	if s.Schema != Schema {
-		return s, fmt.Errorf("%s: the file has version %d, but this sunder reads only version 1", path, s.Schema)
+		return s, fmt.Errorf("%s is not a score: it has no version", path)
 	}
+	s.migrate()
 	return s, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // defaultApart is a typical latency between neighbouring regions.
@@ -23,8 +24,8 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.StringVar(&s.Workload, "workload", "register",
 		"what clients do: "+workloads+"; join several with commas")
 	flags.StringVar(&s.Nemesis, "nemesis", sunder.DefaultNemesis, "faults to inject, as family[:variant][@selector]; "+
-		"'a,b' alternates faults and 'a+b' overlaps them; 'random-faults', or 'watch', uses all safe faults; "+
-		"'none' turns faults off")
+		"'a,b' alternates faults and 'a+b' overlaps them; 'random-faults' uses all safe faults; 'none' turns faults off")
+	flags.Lookup("nemesis").Value = nemesisValue{flags.Lookup("nemesis").Value}
 	flags.IntVar(&s.Nodes, "nodes", sunder.DefaultNodes, "number of nodes")
 	flags.IntSliceVar(&s.Sites, "sites", nil, "nodes in each site, such as 3,2 for two sites (default one site)")
 	flags.DurationVar(&s.SitesApart, "sites-apart", defaultApart, "one-way latency between sites")
@@ -67,7 +68,20 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 		"expected outcome: valid, invalid, invalid:CHECKER,... (exactly these find a violation), finds:SIGNATURE,... "+
 			"or lacks:SIGNATURE,...; the exit code is then 0 if it is met, 1 if not, and 2 if that is unknown")
 	flags.BoolVar(&s.FailFast, "fail-fast", false, "stop the load at the first violation")
+	flags.StringVar(&s.FailFastOn, "fail-fast-on", "",
+		"stop the load at the first violation that this `checker` finds, and at no other")
+	flags.StringVar(&s.Source, "source", "", "build etcd or Consul from the working tree in this `directory`; "+
+		"among several versions it is called source, as in etcd@v3.7.5,source")
+	flags.StringVar(&s.pinned, PinFlag, "", "version and snapshot of the source (used by child processes)")
+	flags.Lookup(PinFlag).Hidden = true
+	flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
+		"least tried, and the history records the failpoints that were passed; the file is only read")
 }
+
+// nemesisValue is a string that accepts the former name of the default nemesis.
+type nemesisValue struct{ pflag.Value }
+
+func (v nemesisValue) Set(text string) error { return v.Value.Set(history.CurrentNemesis(text)) }
 
 // pairsValue is a map of package pflag that refuses the lines which that would drop.
 type pairsValue struct{ pflag.Value }
@@ -78,21 +92,4 @@ func (v pairsValue) Set(text string) error {
 		return err
 	}
 	return v.Value.Set(text)
-}
-
-// DeclareLate declares the flags that are younger than the catalogue, after its options: a user's entry may have taken
-// their names.
-func (s *Spec) DeclareLate() {
-	if s.flags.Lookup("source") == nil {
-		s.flags.StringVar(&s.Source, "source", "", "build etcd or Consul from the working tree in this `directory`; "+
-			"among several versions it is called source, as in etcd@v3.7.5,source")
-	}
-	s.flags.StringVar(&s.FailFastOn, "fail-fast-on", "",
-		"stop the load at the first violation that this `checker` finds, and at no other")
-	s.flags.StringVar(&s.pinned, PinFlag, "", "version and snapshot of the source (used by child processes)")
-	s.flags.Lookup(PinFlag).Hidden = true
-	if s.flags.Lookup("ledger") == nil {
-		s.flags.StringVar(&s.Ledger, "ledger", "", "`file` of 'sunder search': --nemesis search prefers what it lists as "+
-			"least tried, and the history records the failpoints that were passed; the file is only read")
-	}
 }

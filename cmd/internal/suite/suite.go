@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/yamlfile"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -163,7 +164,7 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 		return nil, err
 	}
 	var f file
-	if err := cmp.Or(doc.CheckPlain(), doc.Decode(&f)); err != nil { // suites use lists for repetition
+	if err := cmp.Or(doc.TakeVersion(), doc.CheckPlain(), doc.Decode(&f)); err != nil { // suites use lists for repetition
 		if errors.Is(err, yamlfile.ErrUnknownField) {
 			err = fmt.Errorf("%w; a flag of 'sunder run' goes under flags, and needs an entry for each value", err)
 		}
@@ -319,7 +320,7 @@ func (e entry) cells(
 	if saysValid && flags["bug"] != "" {
 		return nil, ".expect", errors.New("a run with a planted bug is never valid; expect invalid")
 	}
-	for _, reserved := range []string{"target", "fleet", "workload", "nemesis", "seed", "out", "format", "expect"} {
+	for reserved := range strings.FieldsSeq("target fleet workload nemesis seed out run-dir format expect") {
 		if _, ok := flags[reserved]; ok {
 			return nil, ".flags", fmt.Errorf(
 				"%s is not allowed among the flags of a suite: it is a separate field, or the suite sets it", reserved)
@@ -334,6 +335,7 @@ func (e entry) cells(
 		for _, fleet := range or(e.Fleet, impliedFleet(flags)) {
 			for _, workload := range or(e.Workload, asRun) {
 				for _, nemesis := range or(e.Nemesis, asRun) {
+					nemesis = history.CurrentNemesis(nemesis)
 					for _, text := range or(e.Seed, "1") {
 						seed, err := strconv.ParseUint(text, 10, 64)
 						if err != nil {
