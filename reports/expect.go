@@ -13,7 +13,7 @@ import (
 )
 
 // Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
-// that must find a violation, apart from those that [Expectation.Ignores]. A run fails if an expected violation is not
+// that must find a violation, apart from [Expectation.IgnoresAmong] them. A run fails if an expected violation is not
 // found.
 //
 // "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
@@ -86,12 +86,9 @@ func (e Expectation) AllowsViolation() bool {
 	return e.Violation() || strings.HasPrefix(string(e), lacks+":")
 }
 
-// Ignores returns the checkers of Raft's rules that have no say in an expectation, because it asks for a violation of
-// other checkers. A broken rule comes before the harm that it does, and must neither fail nor end a run that is about
-// that harm.
-func (e Expectation) Ignores() []string { return e.IgnoresAmong(checkers.Default()) }
-
-// IgnoresAmong is [Expectation.Ignores] for other checkers than the built-in ones.
+// IgnoresAmong returns the checkers of Raft's rules that have no say in an expectation, because it asks for a violation
+// of other checkers. A broken rule comes before the harm that it does, and must neither fail nor end a run that is
+// about that harm.
 func (e Expectation) IgnoresAmong(all checkers.Registry) []string {
 	return e.unnamed(withSubject(subjectsOf(all), checking.RaftRules))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 )
@@ -30,7 +31,7 @@ func TestExpectationsIgnoreRulesThatTheyDoNotName(t *testing.T) {
 		{"finds:linear/lost-write", both, true},
 		{"finds:stored/diverged-log", both[1:], false},
 	} {
-		require.ElementsMatch(t, tt.ignores, tt.expect.Ignores(), tt.expect)
+		require.ElementsMatch(t, tt.ignores, tt.expect.IgnoresAmong(checkers.Default()), tt.expect)
 		require.Equal(t, tt.met, tt.expect.Unmet(s) == "", tt.expect)
 	}
 }

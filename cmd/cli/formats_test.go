@@ -37,7 +37,7 @@ func writeFile(t *testing.T, name, text string) string {
 func TestForeignHistories(t *testing.T) {
 	for name, text := range map[string]string{"sunder": staleJSONL, "jepsen": staleEDN, "log": staleLog} {
 		path := writeFile(t, "history."+name, text)
-		for _, args := range [][]string{{"check", path}, {"check", path, "--input", name}, {"check", path, "--format", name}, {"check", path, "--format", "auto"}, {"check", path, "--engine", "porcupine"}, {"check", path, "--engine", "compact"}} {
+		for _, args := range [][]string{{"check", path}, {"check", path, "--input", name}, {"check", path, "--input", "auto"}, {"check", path, "--engine", "porcupine"}, {"check", path, "--engine", "compact"}} {
 			code, stdout, stderr := typed(t, args...)
 			require.Equal(t, child.Invalid, code, "%v: %s%s", args, stdout, stderr)
 			require.Contains(t, stdout, "no order of 3 operations explains read -> 1")
@@ -67,21 +67,6 @@ func TestForeignHistories(t *testing.T) {
 			require.Contains(t, stderr, want)
 		}
 	}
-}
-
-// check's --format also accepts the name of an input format, and then selects that reader.
-func TestCheckFormatNamesTheInput(t *testing.T) {
-	path := writeFile(t, "history", staleEDN)
-	code, _, stderr := typed(t, "check", path, "--format", "sunder")
-	require.Equal(t, child.Usage, code, stderr)
-
-	code, stdout, stderr := typed(t, "check", path, "--format", "jepsen", "--format", "json")
-	require.Equal(t, child.Invalid, code, stderr)
-	require.Contains(t, stdout, `"verdict": "invalid"`)
-
-	code, _, stderr = typed(t, "check", path, "--format", "edn")
-	require.Equal(t, child.Usage, code)
-	require.Contains(t, stderr, "--input names the format of the history")
 }
 
 // An exported history gets the same verdict as its source.

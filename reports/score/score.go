@@ -133,23 +133,6 @@ func (s *Score) Add(run Run) {
 	s.Runs = append(slices.DeleteFunc(s.Runs, same), run)
 }
 
-// Merge adds the runs of another score that this one does not have.
-func (s *Score) Merge(other Score) {
-	for _, r := range other.Runs {
-		if !s.Has(r.Profile, r.Bug, r.Seed) {
-			s.Add(r)
-		}
-	}
-	for _, b := range other.OtherBugs {
-		s.AddOtherBug(b)
-	}
-	for _, p := range other.Profiles {
-		if !slices.Contains(s.Profiles, p) {
-			s.Profiles = append(s.Profiles, p)
-		}
-	}
-}
-
 // Read reads a score from its file, or from the directory of that file.
 func Read(path string) (s Score, err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {

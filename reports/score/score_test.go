@@ -76,14 +76,8 @@ func TestLost(t *testing.T) {
 	require.Len(t, before.InShort(), 2)
 }
 
-func TestMergeAndSave(t *testing.T) {
+func TestSave(t *testing.T) {
 	s, dir := aScore(), t.TempDir()
-	part := Score{Profiles: []string{"swarm", "other"}, Runs: append([]Run{{Profile: "other", Bug: "easy", Seed: 1}}, s.Runs[:5]...)}
-	n := len(s.Runs)
-	s.Merge(part)
-	require.Len(t, s.Runs, n+1, "what is there is not added twice")
-	require.Equal(t, []string{"swarm", "fixed", "other"}, s.Profiles)
-	require.True(t, s.Has("other", "easy", 1))
 	s.Tested = map[string]string{"target raft": "v1"}
 	require.NoError(t, s.Save(dir))
 	again, err := Read(dir)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,31 +43,23 @@ func (e Ended) Says() (v checking.Verdict, same bool) {
 // OwnFlagsEnv tells a process that its command line is complete, so that it ignores sunder.yaml.
 const OwnFlagsEnv = "SUNDER_OWN_FLAGS"
 
-// Run runs `sunder run` and waits until it has ended. The error is not nil if the process could not be started or was
-// killed. If ctx ends, the process is interrupted once, so that it can still heal, judge and report; a second
-// interrupt would end it at once. It has a process group of its own so that an interrupt from the terminal does not
-// reach it as well.
-func Run(ctx context.Context, program, out string, args []string) (end Ended, err error) {
-	return run(ctx, program, out, "", args)
-}
-
 // DirFlag is the hidden flag with which [RunIn] assigns a directory to a run.
 const DirFlag = "run-dir"
 
-// RunIn is like [Run], but the run uses dir, an empty directory, and its results are read however it ended. The run
-// holds a lock (flock) of dir while it may write there, and writes no index. If the caller dies, the run ends as if it
-// were interrupted. A run that cannot start its fleet removes dir.
-func RunIn(ctx context.Context, program, dir string, args []string) (Ended, error) {
+// RunIn runs `sunder run` in dir, an empty directory, waits until it has ended, and reads its results however it ended.
+// The error is not nil if the process could not be started or was killed. The run holds a lock (flock) of dir while it
+// may write there, and writes no index. A run that cannot start its fleet removes dir.
+//
+// If ctx ends, or the caller dies, the process is interrupted once, so that it can still heal, judge and report; a
+// second interrupt would end it at once. It has a process group of its own so that an interrupt from the terminal does
+// not reach it as well.
+func RunIn(ctx context.Context, program, dir string, args []string) (end Ended, err error) {
 	dir = filepath.Clean(dir)
-	return run(ctx, program, filepath.Dir(dir), filepath.Base(dir), append([]string{"--" + DirFlag + "=" + dir}, args...))
-}
-
-// run runs the child. name is that of its directory in out, or "" if the child chooses and prints it.
-func run(ctx context.Context, program, out, name string, args []string) (end Ended, err error) {
-	end.Dir = name
-	stdout, stderr := &foreign.Tail{Limit: 4 << 10}, &foreign.Tail{Limit: 4 << 10}
-	child := exec.CommandContext(ctx, program, append([]string{"run", "--quiet", "--out", out}, args...)...)
-	child.Stdout = stdout
+	end.Dir = filepath.Base(dir)
+	args = append([]string{"run", "--quiet", "--out", filepath.Dir(dir), "--" + DirFlag + "=" + dir}, args...)
+	stderr := &foreign.Tail{Limit: 4 << 10}
+	child := exec.CommandContext(ctx, program, args...)
+	child.Stdout = io.Discard // unlike nil, this is a pipe, from whose closing the run learns that its caller has died
 	child.Stderr = stderr
 	child.Env = append(os.Environ(), OwnFlagsEnv+"=1")
 	child.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -79,13 +72,7 @@ func run(ctx context.Context, program, out, name string, args []string) (end End
 	err = child.Wait()
 	end.CPU = child.ProcessState.UserTime() + child.ProcessState.SystemTime()
 	end.Stderr = stderr.Raw()
-
-	if last := stdout.LastLine(); name == "" && filepath.Base(last) == reports.HTMLFile {
-		end.Dir = filepath.Base(filepath.Dir(last))
-	}
-	if end.Dir != "" {
-		end.readResults(filepath.Join(out, end.Dir))
-	}
+	end.readResults(dir)
 
 	end.Code = child.ProcessState.ExitCode()
 	if end.Code < 0 { // it was killed

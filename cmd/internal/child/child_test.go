@@ -16,7 +16,7 @@ import (
 // Ctrl-C signals the whole process group. Each run has its own group, because the suite already forwards the signal and
 // a second one would abort the run.
 func TestRunsHaveAGroupOfTheirOwn(t *testing.T) {
-	end, err := child.Run(t.Context(), clitest.Shim(t, "cut -d' ' -f5 /proc/$$/stat >&2"), t.TempDir(), nil) // pgrp, proc(5)
+	end, err := child.RunIn(t.Context(), clitest.Shim(t, "cut -d' ' -f5 /proc/$$/stat >&2"), t.TempDir(), nil) // pgrp, proc(5)
 	require.NoError(t, err)
 	require.NotEqual(t, fmt.Sprint(syscall.Getpgrp()), end.Stderr)
 	require.Regexp(t, `^\d+$`, end.Stderr)

@@ -3,6 +3,7 @@ package score
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,8 +49,7 @@ func TestShard(t *testing.T) {
 
 // pretend is a fake `sunder run` whose results and exit code depend on the bug's name.
 const pretend = `
-while [ $# -gt 0 ]; do case "$1" in --out) out=$2;; --run-dir=*) dir=${1#*=};; --bug) bug=$2;; esac; shift; done
-dir=${dir:-$out/run-$$}; mkdir -p $dir
+while [ $# -gt 0 ]; do case "$1" in --run-dir=*) dir=${1#*=};; --bug) bug=$2;; esac; shift; done
 touch $dir/history.jsonl
 case "$bug" in
 found) v=invalid; code=1; more=',"found":{"checker":"linear","after_ns":2500000000}';;
@@ -181,7 +181,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 		r := Runner{Out: t.TempDir(), Limit: time.Minute}
 		r.Search = func(ctx context.Context, _ Cell, out string, ended func(child.Ended)) error {
 			for _, bug := range c.bugs {
-				end, err := child.Run(ctx, program, out, []string{"--bug", bug})
+				end, err := child.RunIn(ctx, program, newRunDir(t, out), []string{"--bug", bug})
 				require.NoError(t, err)
 				ended(end)
 			}
@@ -204,7 +204,7 @@ func searchOf(t *testing.T, after func(), bugs ...string) Runner {
 			if ctx.Err() != nil {
 				break
 			}
-			end, err := child.Run(ctx, program, out, []string{"--bug", bug})
+			end, err := child.RunIn(ctx, program, newRunDir(t, out), []string{"--bug", bug})
 			require.NoError(t, err)
 			ended(end)
 		}
@@ -259,4 +259,11 @@ func TestAnOtherBugOutlivesAKill(t *testing.T) {
 	require.Equal(t, score.Found, killed.Runs[0].Status)
 	require.Len(t, killed.OtherBugs, 1)
 	require.DirExists(t, filepath.Join(r.Out, killed.OtherBugs[0].Dir))
+}
+
+func newRunDir(t *testing.T, out string) string {
+	require.NoError(t, os.MkdirAll(out, 0o755))
+	dir, err := os.MkdirTemp(out, "run-")
+	require.NoError(t, err)
+	return dir
 }

@@ -139,7 +139,7 @@ type StallSettings struct {
 	Outside string `json:"outside,omitempty"`
 	// Waited is how long a recorded run waited for the goroutine.
 	Waited fault.Duration `json:"waited,omitempty"`
-	// Prefer has no effect. It stays because earlier releases accepted it.
+	// Prefer has no effect. Stored schedules may have it, and are decoded strictly.
 	Prefer []string `json:"prefer,omitempty"`
 }
 
