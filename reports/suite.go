@@ -2,6 +2,7 @@ package reports
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -21,6 +22,13 @@ const (
 	// RecordFile has the plan and the attempts, from which the others are computed. Only sunder should read it.
 	RecordFile = "record.jsonl"
 )
+
+// SuiteVersion is the version of the format of [SuiteFile].
+const SuiteVersion = 2
+
+// ErrUpgrade means that a file of a suite, a search or a memory is not damaged, but has a newer format. Neither that
+// file nor the pages that show it may be changed.
+var ErrUpgrade = errors.New("upgrade sunder to open it")
 
 // Status is the result of a run compared with its expectation.
 type Status string
@@ -66,7 +74,8 @@ type Outcome struct {
 // Suite is the result of a suite, or of one shard of it. The file is updated after every run, so it survives a killed
 // suite.
 type Suite struct {
-	Name string `json:"name"` // the name of the suite
+	Version int    `json:"version"` // the version of the format, 2; a file without it has version 1
+	Name    string `json:"name"`    // the name of the suite
 	// Part is the number of the shard, from 1, and Parts the number of shards. Both are 0 for a whole suite.
 	Part    int       `json:"part,omitempty"`
 	Parts   int       `json:"parts,omitempty"`
@@ -133,6 +142,7 @@ func (s Suite) Claim(dir string) error {
 
 // Save writes suite.json atomically.
 func (s Suite) Save(dir string) error {
+	s.Version = SuiteVersion
 	b, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err
@@ -149,6 +159,11 @@ func ReadSuite(dir string) (s Suite, err error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return s, err
+	}
+	var head struct{ Version int }
+	if json.Unmarshal(b, &head) == nil && head.Version > SuiteVersion {
+		return s, fmt.Errorf("%s has version %d, but this sunder reads only up to version %d; %w",
+			path, head.Version, SuiteVersion, ErrUpgrade)
 	}
 	if err := json.Unmarshal(b, &s); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)

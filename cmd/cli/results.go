@@ -214,7 +214,11 @@ func (a app) refreshIndex(ctx context.Context, dir string) error {
 			err = errors.Join(err, a.refresh(ctx, below))
 		}
 	}
-	return errors.Join(err, a.refresh(ctx, dir), index.Write(dir))
+	own := a.refresh(ctx, dir)
+	if errors.Is(own, reports.ErrUpgrade) {
+		return errors.Join(err, own)
+	}
+	return errors.Join(err, own, index.Write(dir))
 }
 
 // refresh computes the result of the suite or search in a directory again, unless it has none or is still running.

@@ -358,8 +358,11 @@ func polyline(values []float64, width, height float64) string {
 	return strings.TrimSpace(b.String())
 }
 
-// Replaceable returns an error if a directory has an index.html that sunder did not write.
+// Replaceable returns an error if a directory has an index.html that sunder did not write, or a newer suite.
 func Replaceable(dir string) error {
+	if _, err := reports.ReadSuite(dir); errors.Is(err, reports.ErrUpgrade) {
+		return err
+	}
 	path := filepath.Join(dir, reports.IndexFile)
 	b, err := os.ReadFile(path)
 	switch {
