@@ -1,0 +1,2 @@
+findings:
+  - {target: raft, signatures: [linear/lost-update], ticket: OPS-7}
