@@ -10,9 +10,9 @@ import (
 // goroutine, then by the failpoint, and then by the operation that it caused meanwhile. The failpoint "" counts the
 // attempts that caught nothing. The name of an operation whose peer was impaired ends in "/stalled" or "/cut-off".
 //
-// After [Tried.RecordInside], an operation can also have failpoints that it is only known to pass, without counts. The
-// second operation "*" counts each attempt once, and "" how often a trap has waited at a failpoint in vain. "!"
-// counts the errors at a failpoint after which the server exited.
+// An operation can also have failpoints that it is only known to pass, without counts. The second operation "*" counts
+// each attempt once, and "" how often a trap has waited at a failpoint in vain. "!" counts the errors at a failpoint
+// after which the server exited.
 type Tried map[string]map[string]map[string]int
 
 // These stored keys stand in the place of a second operation.
@@ -21,18 +21,9 @@ const attemptsKey, inVainKey, fatalKey = "*", "", "!"
 // Operations returns the names of the operations that can be held, and of those that can be caused meanwhile.
 func (Tried) Operations() (held, meanwhile []string) { return scheduler.Operations() }
 
-// Record adds the overlaps of a recorded run, whether or not their goroutine was inside its operation. It leaves out
-// one that the end of the load cut short, because its second operation may not have taken place.
-func (t Tried) Record(h *history.History) {
-	counts := trap.Counts{}.Clone()
-	for a := range trap.AttemptsOf(h) {
-		counts.Add(a)
-	}
-	t.add(trap.Counts{Overlaps: counts.Overlaps})
-}
-
-// RecordInside is like [Tried.Record], but a hold counts as a catch only if its evidence says that it was inside its
-// operation. It also adds the failpoints that operations were seen to pass.
+// RecordInside adds the overlaps of a recorded run. A hold counts as a catch only if its evidence says that it was
+// inside its operation. One that the end of the load cut short is left out, because its second operation may not have
+// taken place.
 func (t Tried) RecordInside(h *history.History) {
 	counts := trap.Counts{}.Clone()
 	for a := range trap.AttemptsOf(h) {
@@ -107,7 +98,7 @@ func (t Tried) Merge(other Tried) {
 	}
 }
 
-// Rename moves the counts of failpoints to their new names, such as from the numbered names of earlier releases.
+// Rename moves the counts of failpoints to their new names, such as from their numbered names.
 func (t Tried) Rename(newNames map[string]string) {
 	for during, points := range t {
 		for point, counts := range points {

@@ -38,22 +38,15 @@ func overlapped(t *testing.T, evidence string) *history.History {
 	return h
 }
 
-func TestTriedRecordsFinishedOverlaps(t *testing.T) {
-	tried := Tried{}
-	tried.Record(overlapped(t, ""))
-	both := map[string]int{"election": 1, "crash": 1}
-	require.Equal(t, Tried{"compact": {"p": both, "": both}}, tried)
-}
-
 func TestOnlyAHoldInsideItsOperationIsCredited(t *testing.T) {
 	tried := Tried{}
 	tried.RecordInside(overlapped(t, ""))
 	require.Equal(t, Tried{"compact": {"": {"election": 2, "crash": 2, "*": 2}}}, tried)
 
 	tried = Tried{}
-	tried.RecordInside(overlapped(t, `,"inside":"compact","missed":["q"],"passes":{"alarm":["r"]}`))
+	tried.RecordInside(overlapped(t, `,"inside":"compact","missed":["q"]`))
 	once := map[string]int{"election": 1, "crash": 1, "*": 1}
-	require.Equal(t, Tried{"compact": {"p": once, "": once, "q": {"": 1}}, "alarm": {"r": {}}}, tried)
+	require.Equal(t, Tried{"compact": {"p": once, "": once, "q": {"": 1}}}, tried)
 }
 
 func TestAScheduleRecordsTheFailpointThatWasCaught(t *testing.T) {

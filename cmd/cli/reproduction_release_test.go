@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 )
 
@@ -33,16 +32,14 @@ func BenchmarkReproduction(b *testing.B) {
 			require.NoError(b, a.prepare(b.Context(), args, io.Discard))
 			s.Out, s.Seed, s.Say = b.TempDir(), 1, b.Logf
 			s.Enough = func(r search.Run) bool { return len(r.New) > 0 || r.Elapsed > patience }
-			_, err = s.Run(b.Context())
+			result, err := s.Run(b.Context())
 			require.NoError(b, err)
-			l, err := ledger.Read(s.Out)
-			require.NoError(b, err)
-			b.ReportMetric(float64(len(l.Findings)), "signatures")
-			for _, f := range l.Findings {
-				if f.Replay != nil {
-					b.Log(f.Replay.Command)
-					b.ReportMetric(float64(f.Replay.Reproduced), "reproduced")
-					b.ReportMetric(float64(f.Replay.Tries), "tries")
+			b.ReportMetric(float64(len(result.Findings)), "signatures")
+			for _, f := range result.Findings {
+				if f.Reproducer != "" {
+					b.Log(f.Command)
+					b.ReportMetric(float64(f.RateHits), "reproduced")
+					b.ReportMetric(float64(f.RateRuns), "tries")
 				}
 			}
 		})

@@ -5,28 +5,21 @@ import (
 	"slices"
 
 	"github.com/sunder-dev/sunder/harness/history"
-	"github.com/sunder-dev/sunder/nemesis"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // Counts has tables of counts by name.
 type Counts map[string]map[string]int
 
-// tables returns the maps of the ledger whose counts add up in a merge. They are not copies, and must not be nil. A
-// further one needs only a line here, provided that [Ledger.Record] adds to it.
+// tables returns the maps of the ledger whose counts add up in a merge. They are not copies, and must not be nil.
 func (l *Ledger) tables() Counts {
 	all := Counts{}
-	all.include("overlaps", l.Overlaps)
-	all.include("inside", l.Inside)
-	return all
-}
-
-func (c Counts) include(name string, tried nemesis.Tried) {
-	for during, points := range tried {
+	for during, points := range l.Inside {
 		for point, counts := range points {
-			c[name+" "+during+" "+point] = counts
+			all["inside "+during+" "+point] = counts
 		}
 	}
+	return all
 }
 
 // addExcess adds the amounts by which the counts of more exceed those of less, which may be nil.
@@ -70,8 +63,7 @@ func (l *Ledger) RecordFor(s *Search, h *history.History, summary reports.Summar
 // is not known what a search added, a sum is too small but never too large. It must precede the merge of the searches.
 func (l *Ledger) mergeCounts(other *Ledger) {
 	sums := larger(l.countsWith(other.Searches), other.countsWith(l.Searches))
-	l.Overlaps.Merge(other.Overlaps) // these create the missing tables
-	l.Inside.Merge(other.Inside)
+	l.Inside.Merge(other.Inside) // this creates the missing tables
 	for table, counts := range l.tables() {
 		maps.Copy(counts, sums[table])
 	}

@@ -64,8 +64,7 @@ func triesOf(l *Ledger) int { return l.Inside["compact"]["p"]["crash"] }
 // released returns the ledger of an earlier release, with 100 tries at a failpoint.
 func released(point string) *Ledger {
 	l := New("etcd")
-	l.Overlaps = nemesis.Tried{"compact": {point: {"crash": 100}}}
-	l.Inside.Merge(l.Overlaps)
+	l.Inside = nemesis.Tried{"compact": {point: {"crash": 100}}}
 	l.PutSearch(Search{Started: midnight})
 	return l
 }
@@ -99,7 +98,6 @@ func TestMergeAddsUpTries(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := mergeOf(t, test.ledgers...)
 			require.Equal(t, test.want, triesOf(l))
-			require.Equal(t, test.want, l.Overlaps["compact"]["p"]["crash"])
 		})
 	}
 }

@@ -15,7 +15,6 @@ const Goals = "coverage goals"
 
 // Record adds what a run has tried and reached.
 func (l *Ledger) Record(h *history.History, s reports.Summary) {
-	l.Overlaps.Record(h)
 	l.Inside.RecordInside(h)
 	if test, ok := h.Test(); ok {
 		drawn := map[string]string{}
@@ -25,7 +24,6 @@ func (l *Ledger) Record(h *history.History, s reports.Summary) {
 		l.addSettings(pairs(drawn))
 	}
 	if points := h.Notes().Failpoints; points != nil { // the ledger forgets the failpoints of other versions
-		l.Overlaps.Rename(points.Numbered)
 		l.Inside.Rename(points.Numbered)
 		before := l.Failpoints
 		for number, name := range points.Numbered {
@@ -129,12 +127,13 @@ func (l *Ledger) Sample(s *Search) {
 	}
 	totals := l.Totals()
 	totals.Runs = s.Runs()
+	totals.Findings = len(s.Found)
 	s.Samples = append(slices.Clip(s.Samples), totals)
 }
 
-// Totals returns the numbers of runs, of passed failpoints and blocks, of different overlaps and of findings.
+// Totals returns the numbers of runs, of passed failpoints and blocks, and of different overlaps.
 func (l *Ledger) Totals() Sample {
-	t := Sample{Runs: l.Runs(), Blocks: len(l.Blocks), Findings: len(l.Findings)}
+	t := Sample{Runs: l.Runs(), Blocks: len(l.Blocks)}
 	for _, passed := range l.Failpoints {
 		if passed {
 			t.Failpoints++

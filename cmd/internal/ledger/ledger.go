@@ -19,16 +19,14 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/nemesis"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 // File is the name of the ledger in a search's directory, and InputFile that of the copy in a run's.
 const File, InputFile = "ledger.json", "ledger-input.json"
 
-// Version is the version of the format.
-const Version = 1
-
-// ErrVersion means that a ledger is not damaged, but from a later release.
-var ErrVersion = fmt.Errorf("this sunder reads only version %d", Version)
+// version is the version of the format.
+const version = 2
 
 // These bound the size of a ledger.
 const (
@@ -42,21 +40,16 @@ const (
 // A Ledger is the record of what "sunder search" has tried on one target, whatever its version. A search rewrites it
 // after every run.
 type Ledger struct {
-	Version int    `json:"version"` // the version of the format, 1
+	Version int    `json:"version"` // the version of the format
 	Target  string `json:"target"`  // the target's name, without a version
-	// Overlaps counts the pairs of operations that were made to meet: by the operation that was held, then by the
-	// failpoint, and then by the second operation. The empty failpoint counts attempts that caught nothing. Merging
-	// adds up the searches. A goroutine may have been outside its operation, so they do not steer a search.
-	Overlaps nemesis.Tried `json:"overlaps"`
-	// Inside is like Overlaps, but credits only the holds that were inside their operation. It also has the failpoints
-	// that each operation is known to pass. It steers a search.
+	// Inside counts the pairs of operations that were made to meet, and credits only the holds that were inside their
+	// operation. It steers a search. Merging adds up the searches.
 	Inside nemesis.Tried `json:"inside,omitempty"`
 	// Preferred names the failpoints that faults should prefer. Only the input of a run has it, and merging drops it.
 	Preferred []string `json:"preferred,omitempty"`
 	// Changed has the lines at which goroutines are stalled first, by file. Only the input of a run has it, too.
 	Changed map[string][]int `json:"changed,omitempty"`
-	// Omitted names the families of faults that the nemesis "search" leaves out. Only the input of a run that an
-	// earlier release made has it.
+	// Omitted names the families of faults that the nemesis "search" leaves out. Only a migrated input has it.
 	Omitted []string `json:"omitted,omitempty"`
 	// Settings has up to 20,000 pairs of randomized settings that some run had together.
 	Settings map[string]bool `json:"settings"`
@@ -67,46 +60,10 @@ type Ledger struct {
 	Blocks map[string]uint64 `json:"blocks,omitempty"`
 	// Features says for coverage goals and parts of the API whether a run has reached them, by group and then by name.
 	Features map[string]map[string]bool `json:"features"`
-	// Findings are a copy of what the search or merge that wrote the file has found, by signature. The next one replaces
-	// them.
-	Findings map[string]Finding `json:"findings"`
-	// Archive has the findings from the ledgers of earlier releases, unchanged. Those ledgers lack this field.
-	Archive []Archived `json:"archive"`
+	// Archive has the findings that migration has taken over. A search adds none.
+	Archive []Archived `json:"archive,omitempty"`
 	// Searches are the latest 300 searches, oldest first.
 	Searches []Search `json:"searches"`
-}
-
-// A Finding is all violations with one signature.
-type Finding struct {
-	First time.Time `json:"first"` // when it was first seen
-	Last  time.Time `json:"last"`  // when it was last seen
-	// Why, Command and Dir describe a run that had it. Dir is relative to the directory of that run's search.
-	Why     string `json:"why"`
-	Command string `json:"command"`
-	Dir     string `json:"dir"`
-	// With is the signature of the first finding of its row, if that is another one. They may have one cause, so only
-	// one of them is replayed.
-	With string `json:"with,omitempty"`
-	// Replay is the smallest command that showed the finding again, or nil until it has a reproducer. It may be from
-	// an earlier run than Command.
-	Replay *Replay `json:"replay,omitempty"`
-}
-
-// Archived is a finding from the ledger of an earlier release.
-type Archived struct {
-	Signature string  `json:"signature"` // its signature, which repeats if merged ledgers differed about it
-	Finding   Finding `json:"finding"`   // its entry in that ledger
-}
-
-// A Replay is the smallest command that showed a finding again, and how often fresh tries of it did.
-type Replay struct {
-	At         time.Time `json:"at"`         // when it was made
-	Command    string    `json:"command"`    // the command line
-	Tries      int       `json:"tries"`      // how often it was tried
-	Reproduced int       `json:"reproduced"` // how many tries showed the finding
-	// Server names the version and the planted bugs that Command tests, and Files are those that it reads.
-	Server string   `json:"server"`
-	Files  []string `json:"files,omitempty"`
 }
 
 // A Search is one invocation of the command.
@@ -127,7 +84,7 @@ type Search struct {
 	// Samples are snapshots of the ledger's growth during the search.
 	Samples []Sample `json:"samples"`
 	// Added has what its runs added to the counts of the ledger, by table and then by name. Only the latest searches
-	// have it, up to 100,000 counts in all, and none of an earlier release.
+	// have it, up to 100,000 counts in all.
 	Added Counts `json:"added,omitzero"`
 }
 
@@ -148,9 +105,9 @@ type Sample struct {
 // New returns an empty ledger for the target with this name.
 func New(target string) *Ledger {
 	return &Ledger{
-		Version: Version, Target: target, Overlaps: nemesis.Tried{}, Inside: nemesis.Tried{},
+		Version: version, Target: target, Inside: nemesis.Tried{},
 		Settings: map[string]bool{}, Failpoints: map[string]bool{},
-		Features: map[string]map[string]bool{}, Findings: map[string]Finding{}, Archive: []Archived{},
+		Features: map[string]map[string]bool{},
 	}
 }
 
@@ -164,42 +121,39 @@ func Read(path string) (*Ledger, error) {
 		return nil, err
 	}
 	defer f.Close()
-	var stored Ledger
-	limited := &io.LimitedReader{R: f, N: maxBytes}
-	switch err := json.NewDecoder(limited).Decode(&stored); {
-	case err != nil && limited.N == 0:
+	text, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(text) > maxBytes {
 		return nil, fmt.Errorf("%s exceeds the limit of %d MiB for a ledger", path, maxBytes>>20)
-	case err != nil:
+	}
+
+	var stored Ledger
+	err = json.Unmarshal(text, &stored) // a field of another type does not hide the version
+	if stored.Version > version {
+		return nil, fmt.Errorf("%s has version %d, but this sunder reads only up to version %d; %w",
+			path, stored.Version, version, reports.ErrUpgrade)
+	}
+	if stored.Version == 1 {
+		stored, err = migrate(text)
+	}
+	if err := cmp.Or(err, stored.check()); err != nil {
 		return nil, fmt.Errorf("%s is not a ledger: %w", path, err)
 	}
-	if err := stored.check(); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
+
 	l := New(stored.Target)
 	l.Preferred = stored.Preferred
 	l.Changed = stored.Changed
 	l.Omitted = stored.Omitted
-	maps.Copy(l.Findings, stored.Findings)
-	if stored.Archive == nil { // an earlier release followed findings here, so this may be their only trace
-		for signature, f := range stored.Findings {
-			stored.Archive = append(stored.Archive, Archived{signature, f})
-		}
-	}
 	return l, l.Merge(&stored) // which also replaces missing maps
 }
 
 func (l *Ledger) check() error {
-	switch {
-	case l.Version == 0 || l.Target == "":
-		return errors.New(`it is not a ledger: it lacks "version" or "target"`)
-	case l.Version != Version:
-		return fmt.Errorf("the ledger has version %d, but %w", l.Version, ErrVersion)
+	if l.Version < 1 || l.Target == "" {
+		return errors.New(`it lacks "version" or "target"`)
 	}
-	return cmp.Or(checkCounts(l.Overlaps), checkCounts(l.Inside))
-}
-
-func checkCounts(tried nemesis.Tried) error {
-	for first, points := range tried {
+	for first, points := range l.Inside {
 		for _, counts := range points {
 			if slices.ContainsFunc(slices.Collect(maps.Values(counts)), func(n int) bool { return n < 0 }) {
 				return fmt.Errorf("the overlaps of %q have a negative count", first)
@@ -212,7 +166,7 @@ func checkCounts(tried nemesis.Tried) error {
 // Encode writes the ledger.
 func (l *Ledger) Encode(w io.Writer) error { return json.NewEncoder(w).Encode(l) }
 
-// Merge adds what another ledger of the same target knows, except for its Findings.
+// Merge adds what another ledger of the same target knows.
 func (l *Ledger) Merge(other *Ledger) error {
 	if other.Target != l.Target {
 		return fmt.Errorf("the ledger is for %s, not for %s", other.Target, l.Target)
@@ -243,7 +197,7 @@ func (l *Ledger) archive(more []Archived) {
 		text, _ := json.Marshal(a) // it came from JSON
 		byText[string(text)] = a
 	}
-	l.Archive = []Archived{}
+	l.Archive = nil
 	for _, text := range slices.Sorted(maps.Keys(byText)) {
 		l.Archive = append(l.Archive, byText[text])
 	}

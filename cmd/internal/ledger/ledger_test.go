@@ -1,9 +1,13 @@
 package ledger
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,12 +26,10 @@ var midnight = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 // shard returns a ledger that has continued from an empty one.
 func shard(i int) *Ledger {
 	l, name, at := New("etcd"), fmt.Sprint("point", i), midnight.Add(time.Duration(i)*time.Hour)
-	l.Overlaps = nemesis.Tried{"compact": {name: {"crash": 1}, "shared": {"crash": i}}}
 	l.Inside = nemesis.Tried{"compact": {name: {"crash": 1, "*": 1, "": 1}, "shared": {"crash": i}, "passed": {}}}
 	l.Failpoints = map[string]bool{"point1": false, "point2": false, "point3": false, name: true}
 	l.reach(Goals, "goal", i == 2)
 	l.addSettings([]string{name})
-	l.Findings[name] = Finding{First: at, Last: at}
 	l.Archive = []Archived{{"log/panic", Finding{Last: at}}, {"log/common", Finding{Last: midnight}}}
 	l.PutSearch(Search{Started: midnight, Shard: i, Valid: 10})
 	return l
@@ -54,31 +56,47 @@ func TestMergeInAnyOrderAndMoreThanOnce(t *testing.T) {
 	require.EqualError(t, l.Merge(New("consul")), "the ledger is for consul, not for etcd")
 }
 
-// Every later release must read this file.
-func TestReadVersion1(t *testing.T) {
+// A migration drops only the table "overlaps", and moves the findings to the archive.
+func TestMigrationKeepsAllThatIsUsed(t *testing.T) {
+	paths := slices.Concat(stored.Glob(t, "search/*/"+File), stored.Glob(t, "blocks/*/"+File),
+		stored.Glob(t, "*/*/*/"+InputFile), []string{filepath.Join("testdata", "ledger-v1.json")})
+	for _, path := range paths {
+		before, err := os.ReadFile(path)
+		require.NoError(t, err)
+		migrated, err := Read(path)
+		require.NoError(t, err)
+		var written bytes.Buffer
+		require.NoError(t, migrated.Encode(&written))
+
+		lost, err := stored.Lost(before, written.Bytes())
+		require.NoError(t, err)
+		moved := regexp.MustCompile(`^\.(version$|overlaps\.|findings\.|searches\[\d+\]\.added\.overlaps )`)
+		require.Empty(t, slices.DeleteFunc(lost, moved.MatchString), path)
+
+		var old struct{ Findings map[string]json.RawMessage }
+		require.NoError(t, json.Unmarshal(before, &old))
+		require.Len(t, migrated.Archive, len(old.Findings), path)
+		for _, a := range migrated.Archive {
+			text, err := json.Marshal(a.Finding)
+			require.NoError(t, err)
+			require.JSONEq(t, string(old.Findings[a.Signature]), string(text), path)
+		}
+	}
+}
+
+func TestOverlapsOutsideTheirOperationSteerNothing(t *testing.T) {
 	l, err := Read(filepath.Join("testdata", "ledger-v1.json"))
 	require.NoError(t, err)
-	path := filepath.Join(t.TempDir(), File)
-	require.NoError(t, reports.ReplaceFile(path, l.Encode))
-	before, err := os.ReadFile(filepath.Join("testdata", "ledger-v1.json"))
-	require.NoError(t, err)
-	written, err := os.ReadFile(path)
-	require.NoError(t, err)
-	lost, err := stored.Lost(before, written)
-	require.NoError(t, err)
-	require.Empty(t, lost)
-	require.Equal(t, []Archived{{"state/diverged", l.Findings["state/diverged"]}}, l.Archive)
-	require.NotEmpty(t, l.Overlaps)
-	require.Empty(t, l.Inside, "its holds may have been outside their operations")
+	require.Empty(t, l.Inside)
 	require.Empty(t, l.Met())
 }
 
 func TestReadRefusesOtherFiles(t *testing.T) {
 	for text, want := range map[string]string{
-		``:                              "is not a ledger",
-		`{"version":1,"faults":[]}`:     `it lacks "version" or "target"`,
-		`{"version":2,"target":"etcd"}`: "has version 2",
-		`{"version":1,"target":"etcd","overlaps":{"compact":{"p":{"crash":-1}}}}`: "negative",
+		``:                                "is not a ledger",
+		`{"version":1,"faults":[]}`:       `it lacks "version" or "target"`,
+		`{"version":3,"target":["etcd"]}`: "has version 3, but this sunder reads only up to version 2; upgrade sunder",
+		`{"version":1,"target":"etcd","inside":{"compact":{"p":{"crash":-1}}}}`: "negative",
 	} {
 		dir := t.TempDir()
 		require.NoError(t, os.WriteFile(filepath.Join(dir, File), []byte(text), 0o644))
@@ -108,25 +126,24 @@ func TestRecord(t *testing.T) {
 // The ledger is filled beyond all its bounds, with every operation held at every failpoint of a server like etcd.
 func TestSizeIsBounded(t *testing.T) {
 	l := New("etcd")
-	firsts, seconds := l.Overlaps.Operations()
+	firsts, seconds := l.Inside.Operations()
 	counts, found := map[string]int{}, map[string]int{}
 	for _, second := range seconds {
 		counts[second] = 1000
 	}
 	for i := range 300 {
 		signature, long := fmt.Sprint("linear/stale-read/", i), strings.Repeat("x", 1500)
-		l.Findings[signature] = Finding{Why: long, Command: long, Replay: &Replay{Command: long}}
-		l.Archive = append(l.Archive, Archived{signature, l.Findings[signature]})
+		f := Finding{Why: long, Command: long, Replay: &Replay{Command: long}}
+		l.Archive = append(l.Archive, Archived{signature, f})
 		if i < 20 {
 			found[signature] = 1
 		}
 	}
 	for _, first := range firsts {
-		l.Overlaps[first] = map[string]map[string]int{}
 		l.Inside[first] = map[string]map[string]int{}
 		for i := range 1000 {
 			point := fmt.Sprint("storage.mvcc.watchableStore.syncWatchersLoop.select.", i)
-			l.Overlaps[first][point], l.Failpoints[point] = counts, true
+			l.Failpoints[point] = true
 			l.Inside[first][point] = counts
 		}
 	}
@@ -152,7 +169,7 @@ func TestSizeIsBounded(t *testing.T) {
 	require.NoError(t, reports.ReplaceFile(path, l.Encode))
 	info, err := os.Stat(path)
 	require.NoError(t, err)
-	require.Less(t, info.Size(), int64(maxBytes/2), "even two full tables of overlaps are far from what cannot be read")
+	require.Less(t, info.Size(), int64(maxBytes/2), "even a full table of overlaps is far from what cannot be read")
 }
 
 func TestTheSizeLimitIsNamed(t *testing.T) {

@@ -140,7 +140,7 @@ func contains(dir, path string) bool {
 // Merge makes the directory's record the concatenation of the parts', and copies their runs. It then calls more, which
 // may write further files, and ends like [Dir.Finish]. more and show may be nil. If [CheckMerge] fails, Merge writes
 // nothing, and the result has that error.
-func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, show func(Result)) Result {
+func (d *Dir) Merge(ctx context.Context, parts []Part, more func() error, show func(Result)) Result {
 	if err := CheckMerge(d.Path, parts); err != nil {
 		refused := Record{Merged: true}
 		refused.Problems = append(refused.Problems, Problem("merge", err))
@@ -194,7 +194,7 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func(Result) error, 
 
 	var err error
 	if more != nil {
-		err = more(d.result())
+		err = more()
 	}
 	return d.report(errors.Join(err, d.save()), show)
 }

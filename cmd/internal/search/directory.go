@@ -72,7 +72,7 @@ func (s Search) readLedger(last record.Record) (l *ledger.Ledger, damage, err er
 		if err := l.Merge(own); err != nil {
 			return nil, nil, fmt.Errorf("%s: %w; %s", s.Out, err, remedy)
 		}
-	case errors.Is(err, ledger.ErrVersion) || len(last.Jobs) == 0: // without a search, the file may not be ours
+	case errors.Is(err, reports.ErrUpgrade) || len(last.Jobs) == 0: // without a search, the file may not be ours
 		return nil, nil, err
 	default:
 		damage = err
@@ -122,6 +122,9 @@ func (s *state) saveLedger() error {
 func Refresh(ctx context.Context, d *record.Dir) error {
 	if d.Record().Has(record.Search) {
 		l, err := ledger.Read(d.Path)
+		if errors.Is(err, reports.ErrUpgrade) {
+			return err
+		}
 		if err != nil {
 			l = emptyLedger(d.Record())
 		}
@@ -148,6 +151,9 @@ func Abandon(ctx context.Context, sys record.System, out string, cause error) er
 	return record.IfIdle(ctx, sys, out, func(d *record.Dir) error {
 		if !d.Record().Has(record.Search) || d.Record().Has(record.Suite) {
 			return nil
+		}
+		if _, err := ledger.Read(out); errors.Is(err, reports.ErrUpgrade) {
+			return err
 		}
 
 		cause = fmt.Errorf("it could not begin, so all other results here are those of an earlier search: %w", cause)

@@ -35,8 +35,7 @@ func Merge(
 
 	ran := mergeCoverage(parts)
 	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, ran, result) }
-	writeLedger := func(result record.Result) error {
-		l.Findings = copyFindings(out, result)
+	writeLedger := func() error {
 		return errors.Join(sys.Replace(filepath.Join(out, ledger.File), l.Encode), saveCoverage(sys, out, ran))
 	}
 	return d.Merge(ctx, parts, writeLedger, show).Suite, nil
@@ -47,6 +46,9 @@ func Merge(
 func mergeLedgers(parts []record.Part) (merged *ledger.Ledger, _ error) {
 	for i, p := range parts {
 		l, err := ledger.Read(p.Dir)
+		if errors.Is(err, reports.ErrUpgrade) {
+			return nil, err
+		}
 		if err != nil && !p.Has(record.Search) {
 			continue
 		}

@@ -290,7 +290,7 @@ func TestShardsAndTheirRetriesMerge(t *testing.T) {
 	require.Equal(t, []string{"runs passed", "runs passed", "log/a failed"}, statuses(merge(t, out, dirs...)))
 	l, err := ledger.Read(out)
 	require.NoError(t, err)
-	require.Equal(t, ledger.Sample{Runs: 4, Findings: 1}, l.Totals())
+	require.Equal(t, ledger.Sample{Runs: 4}, l.Totals())
 }
 
 func TestPage(t *testing.T) {
@@ -450,26 +450,20 @@ func TestATryMayFindSomethingElse(t *testing.T) {
 		require.Equal(t, []string{"runs passed", "log/a failed", signature + " failed"}, statuses(result))
 		require.FileExists(t, filepath.Join(s.Out, result.Outcomes[1].Dir, reports.ResultsFile))
 		require.Contains(t, result.Outcomes[2].Why, "None of 3 tries")
-		l, err := ledger.Read(s.Out)
-		require.NoError(t, err)
-		require.Nil(t, l.Findings["log/a"].Replay, "it was not shrunk")
-		require.Nil(t, l.Findings[signature].Replay, signature)
+		for _, f := range result.Findings {
+			require.Empty(t, f.Reproducer, f.Signature)
+		}
 	}
 }
 
-func TestTheLedgerListsOnlyTheFindingsOfItsSearch(t *testing.T) {
+func TestTheLedgerOnlyCountsFindings(t *testing.T) {
 	out := t.TempDir()
 	finish(t, scripted(out, "log/a"))
-	result := finish(t, scripted(out, "log/old"))
+	finish(t, scripted(out, "log/old"))
 
 	l, err := ledger.Read(out)
 	require.NoError(t, err)
-	f := result.Findings[0]
-	require.Len(t, l.Findings, 1)
-	require.WithinDuration(t, f.First.At, l.Findings["log/old"].First, 0)
-	require.Equal(t, f.Command, l.Findings["log/old"].Command)
-	require.Equal(t, f.Dir, l.Findings["log/old"].Dir)
-	require.Nil(t, l.Findings["log/old"].Replay)
+	require.Equal(t, map[string]int{"log/old": 1}, l.Searches[1].Found)
 	require.Empty(t, l.Archive)
 }
 
@@ -482,7 +476,7 @@ func TestTheFindingsOfStoredLedgersSurvive(t *testing.T) {
 	var want []ledger.Archived
 	for _, path := range paths {
 		text := read(t, path)
-		var stored ledger.Ledger
+		var stored struct{ Findings map[string]ledger.Finding }
 		require.NoError(t, json.Unmarshal([]byte(text), &stored))
 		for signature, f := range stored.Findings {
 			want = append(want, ledger.Archived{Signature: signature, Finding: f})
@@ -501,7 +495,6 @@ func TestTheFindingsOfStoredLedgersSurvive(t *testing.T) {
 	l, err := ledger.Read(merged)
 	require.NoError(t, err)
 	require.ElementsMatch(t, want, l.Archive)
-	require.Empty(t, l.Findings)
 	page := html.UnescapeString(read(t, merged, record.SearchPageFile))
 	for _, a := range want {
 		require.Contains(t, page, a.Signature)
@@ -559,7 +552,7 @@ func TestTheOrderOfEventsDoesNotMatterToTheBase(t *testing.T) {
 		require.Contains(t, result.Outcomes[0].Why, "3 valid, 0 invalid")
 		l, err := ledger.Read(s.Out)
 		require.NoError(t, err)
-		require.Empty(t, l.Findings)
+		require.Empty(t, l.Searches[0].Found)
 	})
 	t.Run("it shows it in another shard", func(t *testing.T) {
 		var dirs []string
@@ -659,7 +652,7 @@ func TestCrashesWithOneFormerSignatureAreDistinct(t *testing.T) {
 	finish(t, s)
 	l, err := ledger.Read(s.Out)
 	require.NoError(t, err)
-	require.Len(t, l.Findings, 2)
+	require.Len(t, l.Searches[0].Found, 2)
 }
 
 func TestNoShrink(t *testing.T) {

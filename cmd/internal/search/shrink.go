@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 const (
@@ -40,9 +41,16 @@ func (s *state) queue(run Run, h *history.History, result record.Result) {
 	rowWasSeen := slices.ContainsFunc(strings.Fields(row.Signature+" "+row.Others), func(signature string) bool {
 		return s.seen[signature]
 	})
-	if !rowWasSeen && reproducerOf(s.Out, row) == nil && !hasFix(all[i], run.End.Violations, test.KnownBugs) {
+	if !rowWasSeen && !s.hasReproducer(row) && !hasFix(all[i], run.End.Violations, test.KnownBugs) {
 		s.pending = append(s.pending, pending{all[i], run.Dir})
 	}
+}
+
+// hasReproducer reports whether the run that is shown for a finding has a reproducer of it.
+func (s *state) hasReproducer(f reports.SuiteFinding) bool {
+	r, err := reproducer.ReadStored(filepath.Join(s.Out, f.Dir, reproducer.File))
+	// Every try has such a file, but without a rate. It may be the first run with another finding.
+	return err == nil && f.Dir != "" && r.Rate.Hits > 0 && history.RelatedSignatures(r.Finding, f.Signature)
 }
 
 // shrinkTask returns a task to shrink the next finding, or nil if none is due. Until the last runs, shrinking keeps to

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/cmd/internal/bugreport"
-	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/memory"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
@@ -40,13 +39,10 @@ func TestAllOutputsNameTheReproducer(t *testing.T) {
 		require.True(t, r.IsMeasured(), "its rate survives writing and reading")
 		require.Contains(t, read(t, out, record.SearchPageFile), command)
 
-		l, err := ledger.Read(out)
-		require.NoError(t, err)
-		replay := l.Findings["log/a"].Replay
-		require.Equal(t, command, replay.Command)
-		require.Equal(t, reproducer.Rate{Hits: replay.Reproduced, Tries: replay.Tries, Of: r.Rate.Of}, r.Rate)
-		require.Equal(t, "raft", replay.Server)
-		require.FileExists(t, replay.Files[0])
+		f := result.Findings[0]
+		require.Equal(t, command, f.Command)
+		require.Equal(t, reproducer.Rate{Hits: f.RateHits, Tries: f.RateRuns, Of: r.Rate.Of}, r.Rate)
+		require.FileExists(t, filepath.Join(out, f.Reproducer, reproducer.File))
 	}
 	out, merged := t.TempDir(), t.TempDir()
 	requireNamed(out, finish(t, scripted(out, "log/a")))

@@ -72,17 +72,10 @@ type Evidence struct {
 	Inside string `json:"inside"`
 	// Missed has the failpoints at which the trap was meant to catch, if it caught at none of them.
 	Missed []string `json:"missed"`
-	// Passes has, by operation, failpoints that it was seen to pass. Only earlier releases recorded them.
-	Passes map[string][]string `json:"passes"`
 }
 
 // Add counts an attempt.
 func (c Counts) Add(a Attempt) {
-	for operation, points := range a.Evidence.Passes {
-		for _, point := range points {
-			c.markKnown(Site{operation, point})
-		}
-	}
 	site := Site{a.During, a.Point}
 	if a.Fatal && a.Point != Nowhere {
 		c.Fatal[site]++
