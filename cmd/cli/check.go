@@ -205,7 +205,10 @@ func (a app) completeNights(cmd *cobra.Command, dir, path string, limitMiB uint3
 		return fmt.Errorf("--memory: %w", err)
 	}
 	m := memory.Open(cmd.Context(), a.system(), path, memory.Options{Limit: int64(limitMiB) << 20})
-	console.Warn(cmd.ErrOrStderr(), "--memory", m.Recall(dir, "").Warnings)
+	if err := m.Newer(); err != nil {
+		return errors.Join(err, m.Close())
+	}
+	console.Warn(cmd.ErrOrStderr(), "--memory", m.Recall(dir, "", nil).Warnings)
 	return m.Close()
 }
 

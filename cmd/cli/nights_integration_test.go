@@ -83,12 +83,12 @@ func TestAMemoryFollowsTheNewNameOfATestCase(t *testing.T) {
 	require.Equal(t, reports.StateOngoing, finding.State)
 
 	var remembered struct {
-		Findings []struct{ Sources []tracking.Source }
-		Nights   []struct{ Cases map[string]reports.Status }
+		Rows   []struct{ Sources []tracking.Source }
+		Nights []struct{ Cases map[string]reports.Status }
 	}
 	require.NoError(t, json.Unmarshal(storedBytes(t, "memory", "memory.json"), &remembered))
 	require.Equal(t, map[string]reports.Status{current: reports.Failed}, remembered.Nights[0].Cases)
-	sources := remembered.Findings[0].Sources
+	sources := remembered.Rows[0].Sources
 	require.Len(t, sources, 1)
 	require.Equal(t, current, sources[0].Class)
 	require.Positive(t, sources[0].RepeatHits)

@@ -263,7 +263,7 @@ func TestAClosedRowStillOwesItsFailure(t *testing.T) {
 	n.repeat = &valid
 	n.night(valid)
 	m := Open(t.Context(), &recordtest.System{}, n.path, n.Options)
-	m.Findings[0].Unreported = true // as if both nights had been killed after their repeats
+	m.Rows[0].Findings[0].Unreported = true // as if both nights had been killed after their repeats
 	require.NoError(t, errors.Join(m.publish(), m.Close()))
 
 	result := n.night(valid)

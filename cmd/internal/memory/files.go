@@ -39,16 +39,20 @@ func (m *Memory) takeStock() {
 		}
 	}
 
-	lost := func(e tracking.Example) bool {
-		return known[evidenceOf(e)] > 0 && !m.has(evidenceOf(e), reports.ResultsFile)
+	lost := func(e *tracking.Example) bool {
+		return known[evidenceOf(*e)] > 0 && !m.has(evidenceOf(*e), reports.ResultsFile)
 	}
-	for _, f := range m.Findings {
-		if i := slices.IndexFunc(f.Examples(), lost); i >= 0 {
-			m.warn("the evidence of %s is missing from %s", f.Signature, filepath.Join(m.path, evidenceOf(f.Examples()[i])))
+	for _, r := range m.Rows {
+		var missing []string
+		for _, e := range r.Examples() {
+			if lost(e) && !slices.Contains(missing, e.Signature) {
+				missing = append(missing, e.Signature)
+				m.warn("the evidence of %s is missing from %s", e.Signature, filepath.Join(m.path, evidenceOf(*e)))
+			}
 		}
-		for i, s := range f.Sources {
+		for i, s := range r.Sources {
 			pruned := s.Example.Measured && !m.has(evidenceOf(s.Example), reproducer.File)
-			f.Sources[i].Unusable = s.Unusable || pruned || lost(s.Example) // so that the next hit becomes the example
+			r.Sources[i].Unusable = s.Unusable || pruned || lost(&s.Example) // so that the next hit becomes the example
 		}
 	}
 }
@@ -207,10 +211,10 @@ func (m *Memory) size() int64 {
 // stays in any case.
 func (m *Memory) prune() (err error) {
 	spare := maps.Clone(m.Sizes)
-	for _, f := range m.Findings {
-		for _, e := range f.Examples() {
-			if f.Active() {
-				delete(spare, evidenceOf(e))
+	for _, r := range m.Rows {
+		for _, e := range r.Examples() {
+			if r.Active() {
+				delete(spare, evidenceOf(*e))
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 func (m *Memory) ledgerPath(target string) string {
@@ -20,21 +21,33 @@ func (m *Memory) Ledger(target string) *ledger.Ledger {
 	if err == nil {
 		err = l.Merge(stored)
 	}
+	if errors.Is(err, reports.ErrUpgrade) {
+		m.unusable = err
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		m.warn("the search does not know what earlier nights have tried: %v", err)
 	}
 	return l
 }
 
-// storeLedger merges the ledger of a search into that of its target.
-func (m *Memory) storeLedger(dir string) error {
+// mergedLedger returns the ledger of the search in dir, merged with that of its target. It is nil if dir has none.
+func (m *Memory) mergedLedger(dir string) *ledger.Ledger {
 	own, err := ledger.Read(dir)
 	if err != nil {
-		return nil //nolint:nilerr // a suite has none, and a search reports a damaged one
+		return nil // a suite has none, and a search reports a damaged one
 	}
 	l := m.Ledger(own.Target)
-	if err := errors.Join(l.Merge(own), os.MkdirAll(filepath.Join(m.path, ledgersDir), 0o755)); err != nil {
+	_ = l.Merge(own) // they have one target
+	return l
+}
+
+// storeLedger replaces the ledger of a target, unless l is nil.
+func (m *Memory) storeLedger(l *ledger.Ledger) error {
+	if l == nil {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Join(m.path, ledgersDir), 0o755); err != nil {
 		return err
 	}
-	return m.sys.Replace(m.ledgerPath(own.Target), l.Encode)
+	return m.sys.Replace(m.ledgerPath(l.Target), l.Encode)
 }

@@ -9,24 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // link matches the start of a link to another file. Pages escape all foreign text, so only their own links match.
 var link = regexp.MustCompile(`<a ([^<>]*?)href="([^"#:]+)(#[^"]*)?"`)
-
-// repairEarlierLinks repairs the pages that an earlier release has stored.
-func (m *Memory) repairEarlierLinks() {
-	for dir := range m.Sizes {
-		files, err := m.manifest(dir)
-		files = slices.DeleteFunc(files, func(name string) bool { return !filepath.IsLocal(name) })
-		if err := errors.Join(err, m.repairLinks(dir, files)); err != nil {
-			m.warn("the pages in %s may have dead links: %v", dir, err)
-		}
-	}
-}
 
 // repairLinks rewrites the pages among the files of a directory, because the memory keeps only some of the files that
 // they link to. A link to an index that is not there leads to the memory's page, and any other dead link becomes text.

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,6 +22,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
+	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
@@ -35,7 +37,8 @@ const (
 	ledgersDir  = "ledgers"
 )
 
-const version = 1
+// version is the version of the format of [File].
+const version = 2
 
 // These bound the state. Open findings are never forgotten.
 const (
@@ -49,23 +52,26 @@ const retired = 8 * 24 * time.Hour
 
 // state is the content of [File].
 type state struct {
-	Version  int       `json:"version"`
-	Findings []finding `json:"findings"`
-	Nights   []night   `json:"nights"` // oldest first
+	Version int     `json:"version"`
+	Rows    []row   `json:"rows"`
+	Nights  []night `json:"nights"` // oldest first
 	// Latest has, by the name of its job, the last result without its findings and its passed outcomes.
 	Latest map[string]reports.Suite `json:"latest"`
 	// Sizes has the bytes of each stored run or night, by its directory.
 	Sizes map[string]int64 `json:"sizes"`
-	// Linked says that the links of the stored pages have been repaired.
-	Linked bool `json:"linked,omitempty"`
+	// Aliases has the other names that a job may give a class of test cases. Only a migration adds some.
+	Aliases map[string][]string `json:"aliases,omitempty"`
+
+	// deadLinks says that the links of the stored pages have yet to be repaired.
+	deadLinks bool
 }
 
-type finding struct {
-	tracking.Stored
-	// Added is the night that last changed it. Before is what it was until then, or nil if it did not
-	// exist. With them, a night that is added again replaces itself.
-	Added  string           `json:"added"`
-	Before *tracking.Stored `json:"before,omitempty"`
+type row struct {
+	tracking.Row
+	// Added is the night that last changed it. Before has its findings as they were until then. With them, a night that
+	// is added again replaces itself.
+	Added  string        `json:"added"`
+	Before tracking.Rows `json:"before,omitempty"`
 }
 
 // unsafe matches what a name of a file must not contain.
@@ -110,9 +116,8 @@ func Open(ctx context.Context, sys record.System, path string, o Options) *Memor
 	}
 	if m.writable() {
 		m.takeStock()
-		if !m.Linked {
+		if m.deadLinks {
 			m.repairEarlierLinks()
-			m.Linked = true
 		}
 		m.completeNights(ctx)
 	}
@@ -146,6 +151,14 @@ func (m *Memory) lock(ctx context.Context) error {
 	return err
 }
 
+// Newer returns the error that says that a newer sunder has written the memory, or else nil.
+func (m *Memory) Newer() error {
+	if errors.Is(m.unusable, reports.ErrUpgrade) {
+		return m.unusable
+	}
+	return nil
+}
+
 // Close unlocks the directory.
 func (m *Memory) Close() error { return m.unlock() }
 
@@ -158,9 +171,9 @@ func (m *Memory) read() {
 	for _, name := range []string{File, backupFile} {
 		path := filepath.Join(m.path, name)
 		switch s, err := readState(path); {
-		case s.Version > version:
-			m.unusable = fmt.Errorf("%s has version %d, but this sunder reads only version %d", path, s.Version, version)
-			m.warn("%v", m.unusable)
+		case errors.Is(err, reports.ErrUpgrade):
+			m.unusable = err
+			m.warn("%v", err)
 			return
 		case err == nil:
 			m.state = s
@@ -181,52 +194,87 @@ func readState(path string) (s state, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err := json.Unmarshal(text, &s); err != nil {
-		return s, err
+	var head struct{ Version int }
+	switch err = json.Unmarshal(text, &head); {
+	case err != nil:
+	case head.Version > version:
+		err = fmt.Errorf("%s has version %d, but this sunder reads only up to version %d; %w",
+			path, head.Version, version, reports.ErrUpgrade)
+	case head.Version == 1:
+		s, err = migrate(text)
+	default:
+		err = json.Unmarshal(text, &s)
 	}
+	return s, cmp.Or(err, s.validate())
+}
+
+func (s state) validate() error {
 	if s.Version < 1 || s.Latest == nil || s.Sizes == nil {
-		return s, errors.New("it lacks the fields of a memory")
+		return errors.New("it lacks the fields of a memory")
 	}
-	for _, f := range s.Findings {
-		for _, e := range append(f.Examples(), cmp.Or(f.Before, &f.Stored).Examples()...) {
+	all := rowsOf(s.Rows)
+	for _, r := range s.Rows {
+		all = append(all, r.Before...)
+	}
+	for _, r := range all {
+		for _, e := range r.Examples() {
 			if e.ID == "" || unsafe.MatchString(e.ID) {
-				return s, fmt.Errorf("%q is not the name of a run", e.ID)
+				return fmt.Errorf("%q is not the name of a run", e.ID)
 			}
 		}
 	}
-	return s, nil
+	return all.Validate()
 }
 
 // Recall implements [record.Memory].
-func (m *Memory) Recall(dir, night string) record.Background {
+func (m *Memory) Recall(dir, night string, classes map[string][]string) record.Background {
 	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
 	b.Rows = rowsOf(m.before(night))
+	anyJob := slices.Concat(slices.Collect(maps.Values(classes))...)
 	for _, r := range b.Rows {
-		for i, s := range r.Sources {
+		for i := range r.Sources {
+			s := &r.Sources[i]
+			tonight := classes[s.Job]
 			if !m.isActive(s.Job) {
-				r.Sources[i].Job = ""
+				s.Job = ""
+				tonight = anyJob
 			}
+			s.Class = m.classAmong(tonight, s.Class)
+		}
+		for _, e := range r.Examples() {
+			e.Class = m.classAmong(classes[e.Job], e.Class)
 		}
 	}
 	return b
 }
 
-func rowsOf(findings []finding) tracking.Rows {
-	var stored []tracking.Stored
-	for _, f := range findings {
-		stored = append(stored, f.Stored)
+// classAmong returns the name that a stored class of test cases has among tonight's: its own, or else an alias.
+func (m *Memory) classAmong(tonight []string, stored string) string {
+	for _, alias := range m.Aliases[stored] {
+		if slices.Contains(tonight, alias) && !slices.Contains(tonight, stored) {
+			return alias
+		}
 	}
-	return tracking.Load(stored)
+	return stored
 }
 
-// before returns the findings without what a night has added to them.
-func (m *Memory) before(night string) (all []finding) {
-	for _, f := range m.Findings {
-		switch {
-		case f.Added != night:
-			all = append(all, f)
-		case f.Before != nil:
-			all = append(all, finding{Stored: *f.Before})
+// rowsOf returns copies that can be changed.
+func rowsOf(stored []row) (rows tracking.Rows) {
+	for _, r := range stored {
+		rows = append(rows, r.Clone())
+	}
+	return rows
+}
+
+// before returns the rows without what a night has added to them.
+func (m *Memory) before(night string) (all []row) {
+	for _, r := range m.Rows {
+		if r.Added != night {
+			all = append(all, r)
+			continue
+		}
+		for _, earlier := range r.Before {
+			all = append(all, row{Row: earlier})
 		}
 	}
 	return all
@@ -245,6 +293,10 @@ func relative(from, to string) string {
 
 // Keep implements [record.Memory].
 func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
+	var tried *ledger.Ledger
+	if m.writable() {
+		tried = m.mergedLedger(dir) // a newer one makes the memory unusable
+	}
 	if !m.writable() {
 		return m.refusal()
 	}
@@ -264,7 +316,7 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 	m.addFindings(r.Night, m.relocated(r.Rows))
 
 	// The state comes first, because the copies may fill the disk.
-	err := errors.Join(m.save(File), m.storeEvidence(dir, r.Rows), m.storeLedger(dir))
+	err := errors.Join(m.save(File), m.storeEvidence(dir, r.Rows), m.storeLedger(tried))
 	if complete {
 		err = errors.Join(err, m.storeNight(n, dir, r))
 	}
@@ -296,36 +348,40 @@ func (m *Memory) save(name string) error {
 	})
 }
 
-// addFindings replaces the findings that a night has changed, and forgets the oldest inactive ones.
+// addFindings replaces the rows that a night has changed, and forgets the oldest inactive ones.
 func (m *Memory) addFindings(night string, rows tracking.Rows) {
-	m.Findings = m.before(night)
+	m.Rows = m.before(night)
 	for _, r := range rows {
-		for i, stored := range r.Flatten() {
-			m.addFinding(finding{Stored: stored, Added: night}, r.Findings[i].Replaces)
-		}
+		m.addRow(night, r)
 	}
 
-	slices.SortStableFunc(m.Findings, func(a, b finding) int { return b.Night.Compare(a.Night) })
+	slices.SortStableFunc(m.Rows, func(a, b row) int { return b.Night.Compare(a.Night) })
 	closed := 0
-	m.Findings = slices.DeleteFunc(m.Findings, func(f finding) bool {
-		if f.Active() {
+	m.Rows = slices.DeleteFunc(m.Rows, func(r row) bool {
+		if r.Active() {
 			return false
 		}
-		closed++
+		closed += len(r.Findings)
 		return closed > maxClosed
 	})
 }
 
-// addFinding puts a finding after the others, in place of its earlier state and of those with its former signatures.
-func (m *Memory) addFinding(f finding, former []string) {
-	for _, name := range append([]string{f.Signature}, former...) {
-		i := slices.IndexFunc(m.Findings, func(old finding) bool { return old.Target == f.Target && old.Signature == name })
-		if i >= 0 {
-			f.Before = cmp.Or(f.Before, new(m.Findings[i].Stored))
-			m.Findings = slices.Delete(m.Findings, i, i+1)
+// addRow puts a row after the others, and takes its findings out of them, also under their former signatures.
+func (m *Memory) addRow(night string, r tracking.Row) {
+	added := row{Row: r.Stored(), Added: night}
+	others := m.Rows[:0]
+	for _, old := range m.Rows {
+		shared, rest := tracking.Rows{old.Row}.Cut(r)
+		added.Before = append(added.Before, shared...)
+		if shared != nil {
+			_, old.Before = old.Before.Cut(r)
+		}
+		if rest != nil {
+			old.Row = rest[0]
+			others = append(others, old)
 		}
 	}
-	m.Findings = append(m.Findings, f)
+	m.Rows = append(others, added)
 }
 
 // relocated returns rows whose examples have left tonight's record, with the paths that their files have in the memory.

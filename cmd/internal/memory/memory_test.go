@@ -56,6 +56,8 @@ type nightly struct {
 	shard     int
 	// build is that of its test case.
 	build string
+	// beforeWrite is that of the [recordtest.System].
+	beforeWrite func(grows bool) error
 }
 
 func newNightly(t *testing.T) *nightly {
@@ -69,7 +71,7 @@ func (n *nightly) night(runs ...recordtest.Run) record.Result {
 
 func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	n.tries = nil
-	sys := &recordtest.System{}
+	sys := &recordtest.System{BeforeWrite: n.beforeWrite}
 	var repeated tracking.Source
 	sys.Next = func(args []string) recordtest.Run {
 		if args != nil {
@@ -439,6 +441,7 @@ func TestPassDespite(t *testing.T) {
 }
 
 func TestADamagedMemoryHidesNothing(t *testing.T) {
+	const emptyRow = `{"version":2,"latest":{},"sizes":{},"rows":[{}]}`
 	for name, c := range map[string]struct {
 		files       map[string]string
 		state, says string
@@ -447,7 +450,8 @@ func TestADamagedMemoryHidesNothing(t *testing.T) {
 		"one copy":        {map[string]string{File: "{"}, "ongoing", "is damaged", false},
 		"both copies":     {map[string]string{File: "{", backupFile: ""}, "new", "has no earlier nights", false},
 		"a path":          {map[string]string{File: `{"version":1,"latest":{},"sizes":{},"findings":[{"example":{"id":"../x"}}]}`}, "ongoing", "is damaged", false},
-		"a later release": {map[string]string{File: `{"version":2}`}, "new", "was not added", true},
+		"an empty row":    {map[string]string{File: emptyRow}, "ongoing", "is damaged", false},
+		"a later release": {map[string]string{File: `{"version":3}`}, "new", "was not added", true},
 		"a foreign page":  {map[string]string{reports.IndexFile: "<h1>mine</h1>"}, "ongoing", "was not added", true},
 	} {
 		n := newNightly(t)
@@ -539,7 +543,7 @@ func BenchmarkAddANight(b *testing.B) {
 		}
 		m := Open(b.Context(), record.Machine{}, path, Options{Limit: 10 << 20})
 		defer m.Close()
-		r := record.Record{Jobs: []record.Job{j}, Background: m.Recall(out, fmt.Sprint(nights))}
+		r := record.Record{Jobs: []record.Job{j}, Background: m.Recall(out, fmt.Sprint(nights), nil)}
 		require.NoError(b, m.Keep(out, r.Result(), true))
 	}
 
@@ -624,7 +628,7 @@ func TestACrashOfAnEarlierReleaseContinues(t *testing.T) {
 		n.night(bugAB)
 		result := n.night(crash("log/here"))
 		require.Equal(t, "failed; ongoing log/here 2/2", morning(result))
-		require.Contains(t, result.Warnings, "the finding log/a of an earlier release continues as log/here")
+		require.Contains(t, result.Warnings, "the finding log/a continues as log/here")
 		require.Equal(t, morning(result), morning(n.resume(valid)))
 		require.Equal(t, "passed; ongoing log/here 2/3", morning(n.night(valid)))
 	})
@@ -685,22 +689,6 @@ func TestAFindingWithAFormerSignatureInUseStays(t *testing.T) {
 		signatures = append(signatures, f.Signature)
 	}
 	require.ElementsMatch(t, []string{former, narrower}, signatures)
-}
-
-func TestAMemoryFollowsTheNamesOfDefaults(t *testing.T) {
-	const former, current = "raft/auto/register/mix nodes=3", "raft/auto/(default)/(default) nodes=3"
-	n := newNightly(t)
-	n.class = former
-	n.night(bugA)
-	n.class = current
-	row := n.night(bugA).Rows[0]
-	require.Len(t, row.Sources, 1)
-	require.Equal(t, current, row.Sources[0].Class)
-	require.Equal(t, 2, row.Sources[0].Hits)
-
-	s, err := readState(filepath.Join(n.path, File))
-	require.NoError(t, err)
-	require.Contains(t, s.Nights[0].Cases, current)
 }
 
 func TestANightEndsAlthoughItsMemoryIsInUse(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/cmd/internal/record"
-	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -98,7 +97,7 @@ func (m *Memory) followClasses(n night) {
 			continue
 		}
 		for class, status := range maps.Clone(earlier.Cases) {
-			if current := tracking.CurrentClass(class, tonight); earlier.Cases[current] == "" {
+			if current := m.classAmong(tonight, class); earlier.Cases[current] == "" {
 				delete(earlier.Cases, class)
 				earlier.Cases[current] = status
 			}
@@ -175,7 +174,7 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 		return gone
 	}
 	told := r.Background
-	r.Background = m.Recall(dir, r.Result().Night)
+	r.Background = m.Recall(dir, r.Result().Night, nil)
 	r.Background.Tickets = told.Tickets
 	return m.Keep(dir, r.Result(), true)
 }

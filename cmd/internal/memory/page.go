@@ -71,7 +71,7 @@ func (m *Memory) writePage(w io.Writer) error {
 		Script: script, ScriptHash: scriptHash,
 	}
 	var current, ended tracking.Rows
-	for _, r := range rowsOf(m.Findings) {
+	for _, r := range rowsOf(m.Rows) {
 		justClosed := r.State == tracking.Closed && m.nightsSince(r.Night) < recentNights
 		if r.State.Open() || justClosed {
 			current = append(current, r)
@@ -130,8 +130,8 @@ func overdue(nights []nightLink) time.Time {
 // hasRow reports whether a row stands for an outcome.
 func (m *Memory) hasRow(o reports.Outcome) bool {
 	signature, _, _ := strings.Cut(o.Signatures, " ")
-	key := tracking.TargetOf(o.Server) + " " + signature
-	return o.Status == reports.Failed && slices.ContainsFunc(m.Findings, func(f finding) bool { return f.Key() == key })
+	has := func(r row) bool { return tracking.Rows{r.Row}.Has(tracking.TargetOf(o.Server), signature) }
+	return o.Status == reports.Failed && slices.ContainsFunc(m.Rows, has)
 }
 
 func (m *Memory) job(s reports.Suite) job {

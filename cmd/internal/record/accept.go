@@ -1,34 +1,21 @@
 package record
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
-	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // Background is what a job is told besides its plan.
 type Background struct {
 	tracking.Known
-	// Accepted has the reasons by signature, in place of the tickets, in the records of release e9c5298d.
-	Accepted map[string]string `json:"accepted,omitempty"`
 	// OfSuite says that the suite's file has named the file of the tickets, so that they also apply to its merge.
 	OfSuite bool `json:"of_suite,omitempty"`
 	// Evidence is the directory of the remembered runs, relative to the record. It is empty if there is no memory.
 	Evidence string   `json:"evidence,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
-}
-
-// migrate replaces Accepted.
-func (b *Background) migrate() {
-	for _, signature := range slices.Sorted(maps.Keys(b.Accepted)) {
-		bug := history.KnownBug{About: b.Accepted[signature], Signatures: []string{signature}}
-		b.Tickets = append(b.Tickets, tracking.Ticket{KnownBug: bug})
-	}
-	b.Accepted = nil
 }
 
 // apply returns the end of an attempt as it counts. If all its violations are accepted, that is the end which it has

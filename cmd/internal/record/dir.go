@@ -23,8 +23,9 @@ import (
 
 // A Memory keeps findings from night to night.
 type Memory interface {
-	// Recall returns what was known before the night in dir; see [Result].Night.
-	Recall(dir, night string) Background
+	// Recall returns what was known before the night in dir; see [Result].Night. classes has tonight's classes of
+	// test cases, by job.
+	Recall(dir, night string, classes map[string][]string) Background
 	// Keep adds a night, or replaces an earlier state of it. complete says that it has ended.
 	Keep(dir string, r Result, complete bool) error
 }
@@ -143,14 +144,15 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 
 func (d *Dir) recall(r Record) (b Background) {
 	if d.Nights.Memory != nil {
-		b = d.Nights.Memory.Recall(d.Path, r.night())
-	}
-	for _, j := range r.Jobs {
-		classes := slices.Sorted(maps.Keys(j.Builds)) // of all shards
-		for _, c := range j.Cases {
-			classes = append(classes, c.Class)
+		classes := map[string][]string{}
+		for _, j := range r.Jobs {
+			name := j.SeriesName()
+			classes[name] = slices.AppendSeq(classes[name], maps.Keys(j.Builds)) // of all shards
+			for _, c := range j.Cases {
+				classes[name] = append(classes[name], c.Class)
+			}
 		}
-		b.Rows.FollowClasses(j.SeriesName(), classes)
+		b = d.Nights.Memory.Recall(d.Path, r.night(), classes)
 	}
 	b.Tickets = d.Nights.Tickets
 	b.BuiltIn = d.Nights.BuiltIn
@@ -167,7 +169,7 @@ func (d *Dir) CheckResume(p Plan) error {
 	case d.record.Merged:
 		return errors.New("it is the result of a merge; resume the shards, and merge them again")
 	case j.Tested == nil:
-		return errors.New("it does not say what was tested, because an earlier release wrote it or it is damaged")
+		return errors.New("it does not say what was tested, because its record is missing or damaged")
 	case j.Kind != p.Kind || j.Name != p.Name:
 		return fmt.Errorf("it has the results of %q", j.Name)
 	case j.Shard != p.Shard || j.Shards != p.Shards:

@@ -216,7 +216,7 @@ func (a Attempt) countsAsHit(finding string, signatures []string) bool {
 	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return history.RelatedSignatures(finding, s) })
 }
 
-// outdated returns the warnings about the signatures of earlier releases that the run expected or accepted.
+// outdated returns the warnings about the former signatures that the run expected or accepted.
 func (r Results) outdated(expect reports.Expectation) []string {
 	warnings := expect.Outdated(r.Summary)
 	for _, result := range r.Results {

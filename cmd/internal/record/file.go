@@ -17,9 +17,7 @@ import (
 )
 
 // version is the version of the file's format.
-const version = 1
-
-var errNewer = errors.New("a later release of sunder wrote it")
+const version = 2
 
 // An entry is one line of the file. It depends on no line other than its job's plan, so a damaged one costs little.
 type entry struct {
@@ -89,12 +87,18 @@ func (r Record) encode(w io.Writer) error {
 func decode(text []byte) (r Record, damage error) {
 	numbers := map[int]int{} // of the jobs in r, by their numbers in the file, which differ if a plan is lost
 	lines, promised := 0, 0
+	current := false // the first line has said that the file needs no migration
 	for line := range bytes.Lines(text) {
 		lines++
 		var e entry
 		err := json.Unmarshal(line, &e)
 		if e.Version > version {
-			return Record{}, fmt.Errorf("the record has version %d: %w", e.Version, errNewer)
+			return Record{}, fmt.Errorf("it has version %d, but this sunder reads only up to version %d; %w",
+				e.Version, version, reports.ErrUpgrade)
+		}
+		current = current || e.Version == version
+		if err == nil && !current {
+			err = e.migrate(line)
 		}
 		if err == nil {
 			if e.Plan != nil {
@@ -124,8 +128,10 @@ func (r *Record) apply(e entry) error {
 	case e.Version > 0:
 		r.Merged = e.Merged
 	case e.Background != nil:
+		if err := e.Background.Rows.Validate(); err != nil {
+			return err
+		}
 		r.Background = *e.Background
-		r.Background.migrate()
 	case e.Problem != nil:
 		e.Problem.Status = reports.Broken
 		r.Problems = append(r.Problems, *e.Problem)

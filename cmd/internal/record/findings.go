@@ -47,8 +47,8 @@ func (n *night) add(group *searches, j Job, a Attempt) {
 		run.Class = j.Cases[a.Case].Class
 	}
 	run.Build = j.Builds[run.Class]
-	if e.Server == "" && len(e.Violations) > 0 { // an earlier release did not record it
-		run.Server = strings.TrimPrefix(j.Name, SearchPrefix)
+	if e.Server == "" && len(e.Violations) > 0 {
+		run.Server = j.AssumedServer
 	}
 	run.Violations = slices.DeleteFunc(slices.Clone(e.Violations), func(v Violation) bool { return v.Expected })
 	if e.accepted {

@@ -13,7 +13,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Exists reports whether a directory is that of a job, of any release.
+// Exists reports whether a directory is that of a job.
 func Exists(dir string) bool {
 	return exists(filepath.Join(dir, reports.RecordFile)) || exists(filepath.Join(dir, reports.SuiteFile))
 }
@@ -59,7 +59,7 @@ func read(dir string) (r Record, whole bool, err error) {
 	if err == nil {
 		r, err = decode(text)
 	}
-	if errors.Is(err, errNewer) {
+	if errors.Is(err, reports.ErrUpgrade) {
 		return r, false, fmt.Errorf("%s: %w", path, err)
 	}
 	damaged := err != nil && !errors.Is(err, fs.ErrNotExist)
@@ -69,16 +69,11 @@ func read(dir string) (r Record, whole bool, err error) {
 	}
 
 	shown, err := reports.ReadSuite(dir)
-	if err == nil && shown.Tested == nil && !r.Merged && len(r.Jobs) > 0 && shown.Started.After(r.Jobs[0].Started) {
-		r = Record{} // an earlier release has since searched in this directory
-	}
 	switch {
-	case len(r.Jobs) == 0 && err == nil:
-		r.importSuite(shown)
-		r.Reported = r.Reported && !damaged
-		if r.Reported && r.Has(Search) { // it has kept runs that it does not count
-			r.Jobs[0].Earlier, err = Subdirs(dir)
-		}
+	case errors.Is(err, reports.ErrUpgrade):
+		return Record{}, false, err
+	case err == nil && r.lacksJobOf(shown):
+		err = r.importSuite(dir, shown, damaged)
 		return r, r.Reported, err
 	case len(r.Jobs) == 0:
 		r.Jobs = []Job{{Imported: true, State: Running}}
@@ -174,7 +169,7 @@ func (r *Record) adoptRuns(ctx context.Context, sys System, dir string) {
 
 // warnOfForeignRuns names the invalid runs that other commands have made in the directory. Its index lists them too.
 func (r *Record) warnOfForeignRuns(dir string) {
-	if r.Jobs[0].Imported { // an earlier release did not list all its attempts
+	if r.Jobs[0].Imported { // suite.json does not list all attempts
 		return
 	}
 	known := dirsOf(r.Jobs)

@@ -102,8 +102,10 @@ type Plan struct {
 	// before it. Neither count.
 	Earlier []string `json:"earlier,omitempty"`
 	Foreign []string `json:"foreign,omitempty"`
-	// Imported says that the job is known only from its suite.json, as those of earlier releases are.
+	// Imported says that the job is known only from its suite.json.
 	Imported bool `json:"imported,omitempty"`
+	// AssumedServer is the server of the violations whose runs name none. Only a migration sets it.
+	AssumedServer string `json:"assumed_server,omitempty"`
 }
 
 // An Identity names what a job tests: its plan, its servers and the inputs that affect a verdict. It is nil if that was
@@ -185,7 +187,7 @@ type End struct {
 	Exits string `json:"exits,omitempty"`
 	// Caveats are the known bugs that the run tolerated or avoided, and what it did not check.
 	Caveats []string `json:"caveats,omitempty"`
-	// Totals is what it adds to those of its server. It is nil in the records of earlier releases.
+	// Totals is what it adds to those of its server. It is nil if that was not recorded.
 	Totals *reports.Totals `json:"totals,omitempty"`
 	// Lacks has the sought signatures that the run could have shown, but did not. Blind says why it could have missed
 	// another one.
@@ -194,7 +196,7 @@ type End struct {
 	// Load is the duration of the load. Counts has the tolerated findings by signature or, for a twin, all findings.
 	Load   time.Duration    `json:"load_ns,omitempty"`
 	Counts map[string]Count `json:"counts,omitempty"`
-	// Outdated has a warning for each signature of an earlier release that matched a crash of the run.
+	// Outdated has a warning for each former signature that matched a crash of the run.
 	Outdated []string `json:"outdated,omitempty"`
 	// Settings are the values of the flags of the load in a run with violations, and Profile has randomized the others.
 	Settings map[string]string `json:"settings,omitempty"`

@@ -173,9 +173,10 @@ func TestASuiteHidesNoOtherFailureInItsDirectory(t *testing.T) {
 
 func TestARecordOfALaterReleaseIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.RecordFile), []byte(`{"version":2}`), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.RecordFile), []byte(`{"version":3}`), 0o644))
 	_, err := record.Open(t.Context(), always(valid), dir)
-	require.ErrorContains(t, err, "version 2")
+	require.ErrorIs(t, err, reports.ErrUpgrade)
+	require.ErrorContains(t, err, "version 3")
 }
 
 func TestAViolationThatALaterCheckFindsCounts(t *testing.T) {

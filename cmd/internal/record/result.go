@@ -31,6 +31,7 @@ type Result struct {
 // Result computes the result. It reads no file and no clock, and its time is linear in the size of the record.
 func (r Record) Result() Result {
 	var result Result
+	result.Version = reports.SuiteVersion
 	result.Done = true
 	result.Warnings = slices.Concat(r.Background.Warnings, r.Warnings)
 	result.Outcomes = slices.Clone(r.Problems)
@@ -82,8 +83,8 @@ func (r Record) Result() Result {
 	return result
 }
 
-// warningsOf returns a warning for each signature of an earlier release that has matched a crash, and for each ticket
-// that covers more or less than it seems to. targets are those that the jobs test.
+// warningsOf returns a warning for each former signature that has matched a crash, and for each ticket that covers
+// more or less than it seems to. targets are those that the jobs test.
 func (r Record) warningsOf(rows tracking.Rows, targets []string) (warnings []string) {
 	formerly := map[string][]string{}
 	for _, j := range r.Jobs {
@@ -107,7 +108,7 @@ func (r Record) warningsOf(rows tracking.Rows, targets []string) (warnings []str
 	for _, row := range rows {
 		for _, f := range row.Findings {
 			for _, former := range f.Replaces {
-				warning := fmt.Sprintf("the finding %s of an earlier release continues as %s", former, f.Signature)
+				warning := fmt.Sprintf("the finding %s continues as %s", former, f.Signature)
 				warnings = append(warnings, warning)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 
 // The gaps that belong to a sum, and to no single run.
 const (
-	notRecorded = "These totals leave out the runs that an earlier release made."
+	notRecorded = "These totals leave out the runs whose counts were not recorded."
 	onlyRepeats = "These totals leave out the violations that repeats of findings showed."
 )
 

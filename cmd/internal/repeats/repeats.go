@@ -193,7 +193,7 @@ func (r *Repeater) shrink(ctx context.Context, d *record.Dir, t turn, dir string
 // repeat makes one repeat, whose directory stays only if it has shown something. refusal says why it was not made.
 func (r *Repeater) repeat(ctx context.Context, d *record.Dir, t turn, dir string, run Run) (refusal string, _ error) {
 	e := t.Example
-	if e.Had == nil { // an earlier release did not record it, and its seed may give other faults today
+	if e.Had == nil { // only its history has it, because its seed may give other faults today
 		had, err := reproducer.Conditions(dir, e.Signature)
 		if err != nil {
 			return fmt.Sprintf("the faults that showed it are not known: %v", err), nil

@@ -79,7 +79,7 @@ func (t *team) night() (repeats int) {
 		run.Sought = []string{signature}
 		n.Runs = append(n.Runs, run)
 	}
-	t.rows = tracking.Load(t.rows[0].Flatten())
+	t.rows = tracking.Rows{t.rows[0].Stored()}
 	return repeats
 }
 

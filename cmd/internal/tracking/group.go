@@ -16,7 +16,7 @@ func (n *Night) group(known, found Rows) (rows Rows) {
 
 	old := len(rows)
 	for _, r := range found {
-		if !known.has(r.Target, r.Findings[0].Signature) {
+		if !known.Has(r.Target, r.Findings[0].Signature) {
 			rows = append(rows, r)
 		}
 	}
@@ -32,7 +32,8 @@ func (n *Night) group(known, found Rows) (rows Rows) {
 	return rows
 }
 
-func (rows Rows) has(target, name string) bool {
+// Has reports whether a row of a target has a signature.
+func (rows Rows) Has(target, name string) bool {
 	return slices.ContainsFunc(rows, func(r Row) bool { return r.Target == target && r.has(name) })
 }
 
@@ -77,6 +78,25 @@ func split[Key comparable](r Row, key func(Finding) Key) (parts Rows) {
 		}
 	}
 	return parts
+}
+
+// Cut divides some rows into the parts whose findings another row has or replaces, and the rest.
+func (rows Rows) Cut(by Row) (shared, rest Rows) {
+	for _, r := range rows {
+		isShared := func(f Finding) bool { return r.Target == by.Target && by.has(f.Signature) }
+		if !slices.ContainsFunc(r.Findings, isShared) {
+			rest = append(rest, r)
+			continue
+		}
+		for _, part := range split(r, isShared) {
+			if isShared(part.Findings[0]) {
+				shared = append(shared, part)
+			} else {
+				rest = append(rest, part)
+			}
+		}
+	}
+	return shared, rest
 }
 
 // keepOwnSources leaves a row the sources that have shown its findings, and at least one. An example of another

@@ -186,6 +186,7 @@ func (n *Night) reopen(r *Row) {
 		r.Sources[i].forgetCleanRepeats()
 	}
 	r.Outdated = r.Listed
+	r.MoreOutdated = false
 	for i := range r.Findings {
 		r.Findings[i].Hits = 0
 	}

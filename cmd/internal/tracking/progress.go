@@ -22,7 +22,7 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 	}
 	for i := range r.Sources {
 		s := &r.Sources[i]
-		if s.RepeatHits > 0 { // its rate may be borrowed, or from a release that counted no series
+		if s.RepeatHits > 0 { // its rate may be borrowed or migrated
 			s.Series = max(1, s.Series)
 		}
 		n.assign(s)

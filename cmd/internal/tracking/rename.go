@@ -3,14 +3,13 @@ package tracking
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // renamed returns copies of the rows of earlier nights under tonight's signatures. found has a row for each of those.
 //
-// A crash that an earlier release named by its message continues as the one that its example shows again, or else as
+// A crash whose former signature has only its message continues as the one that its example shows again, or else as
 // the first with that message. Any other crash with that message is new. Until then the old signature stays, and no run
 // with such a crash is clean.
 func (n *Night) renamed(found Rows) (rows Rows) {
@@ -25,7 +24,7 @@ func (n *Night) renamed(found Rows) (rows Rows) {
 			if heir == "" {
 				continue
 			}
-			if !rows.has(r.Target, heir) {
+			if !rows.Has(r.Target, heir) {
 				r.rename(f.Signature, heir)
 			}
 			rows.replace(r.Target, f.Signature, heir)
@@ -78,38 +77,6 @@ func (rows Rows) replace(target, former, heir string) {
 		for k, f := range r.Findings {
 			if f.Signature == heir {
 				r.Findings[k].Replaces = append(slices.Clip(f.Replaces), former)
-			}
-		}
-	}
-}
-
-// CurrentClass returns the class that a stored test case has among those of its job tonight. An entry that names no
-// workload or nemesis has "(default)" in its name, where earlier releases had "register" and "mix".
-func CurrentClass(stored string, tonight []string) string {
-	if slices.Contains(tonight, stored) {
-		return stored
-	}
-	for _, class := range tonight {
-		former := strings.Replace(class, "/(default)/", "/register/", 1)
-		if strings.Replace(former, "/(default)", "/mix", 1) == stored {
-			return class
-		}
-	}
-	return stored
-}
-
-// FollowClasses gives the sources and examples of a job their [CurrentClass].
-func (rows Rows) FollowClasses(job string, tonight []string) {
-	for i := range rows {
-		r := &rows[i]
-		for k, s := range r.Sources {
-			if s.Job == job || s.Job == "" {
-				r.Sources[k].Class = CurrentClass(s.Class, tonight)
-			}
-		}
-		for _, e := range r.Examples() {
-			if e.Job == job {
-				e.Class = CurrentClass(e.Class, tonight)
 			}
 		}
 	}

@@ -18,6 +18,8 @@
 package tracking
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +46,24 @@ const (
 	// Settled rows were declared fixed or obsolete.
 	Settled
 )
+
+// storedStates has the name of each state in a file.
+var storedStates = []string{
+	New: "new", Returned: "returned", Ongoing: "ongoing", Unseen: "unseen", Closed: "closed", Settled: "settled",
+}
+
+// MarshalText implements [encoding.TextMarshaler].
+func (s State) MarshalText() ([]byte, error) { return []byte(storedStates[s]), nil }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (s *State) UnmarshalText(text []byte) error {
+	i := slices.Index(storedStates, string(text))
+	if i < 0 {
+		return fmt.Errorf("unknown state %q", text)
+	}
+	*s = State(i)
+	return nil
+}
 
 // An event is something that happens to a row in a night. A night applies them in this order.
 type event int
@@ -79,62 +99,80 @@ const watchedNights = 7
 
 // A Row is the findings that may be one bug. They are repeated and closed together.
 type Row struct {
-	Target string
-	State  State
+	Target string `json:"target"`
+	State  State  `json:"state"`
 	// Findings begin with the one that gives the row its title.
-	Findings []Finding
-	Sources  []Source
+	Findings []Finding `json:"findings"`
+	Sources  []Source  `json:"sources,omitempty"`
 
 	// Runs counts the runs that could have shown it, and RunsSinceHit those since the night of its last hit.
-	Runs, RunsSinceHit int
+	Runs         int `json:"runs"`
+	RunsSinceHit int `json:"runs_since_hit"`
 	// Night is the start of the last night that has looked for it.
-	Night time.Time
+	Night time.Time `json:"night"`
 	// SeenOn has the servers that have shown it.
-	SeenOn []string
+	SeenOn []string `json:"seen_on,omitempty"`
 	// Informed has the jobs that have run since it became new or returned.
-	Informed []string
+	Informed []string `json:"informed,omitempty"`
 
 	// Claim is the ticket that has settled it. It stays after a return.
-	Claim Ticket
+	Claim Ticket `json:"claim,omitzero"`
 	// Watched counts the nights since that claim.
-	Watched int
+	Watched int `json:"watched,omitempty"`
 	// ReturnedAt is the start of the night of its last return.
-	ReturnedAt time.Time
+	ReturnedAt time.Time `json:"returned_at,omitzero"`
 	// Listed names all tickets that have listed it, in the file of any job. Outdated names those from before that return.
-	Listed, Outdated []string
+	Listed   []string `json:"listed,omitempty"`
+	Outdated []string `json:"outdated,omitempty"`
+	// MoreOutdated says that Outdated has only the claims, so that any ticket beside one of them may be as old.
+	MoreOutdated bool `json:"more_outdated,omitempty"`
 
 	// Accepted is the reason of the ticket that accepts it, and Unchecked says what that has left unchecked.
-	Accepted, Unchecked string
+	Accepted  string `json:"accepted,omitempty"`
+	Unchecked string `json:"unchecked,omitempty"`
 	// Extensions are the tickets for other findings of its checker, with its signatures added.
-	Extensions []string
+	Extensions []string `json:"extensions,omitempty"`
 	// NightsLeft estimates the nights until it closes.
-	NightsLeft int
+	NightsLeft int `json:"nights_left,omitempty"`
 
 	// Changed says that tonight has news of it: another state, unless that is ongoing after new or returned, a further
 	// source, or a hit of a killed night. OtherJobs says that only other jobs than tonight's look for it.
-	Changed, OtherJobs bool
+	Changed, OtherJobs bool `json:"-"`
+}
+
+// Rows have no finding in common.
+type Rows []Row
+
+// Validate returns an error for rows that only a damaged file can have.
+func (rows Rows) Validate() error {
+	if slices.ContainsFunc(rows, func(r Row) bool { return len(r.Findings) == 0 }) {
+		return errors.New("a row has no findings")
+	}
+	return nil
 }
 
 // A Finding is one signature of a row's target.
 type Finding struct {
-	Signature string
-	// Formerly has the signatures that earlier releases gave it. Replaces has those under which the memory knew it, on
-	// the night that renames it.
-	Formerly, Replaces []string
+	Signature string `json:"signature"`
+	// Formerly has its former signatures. Replaces has those under which the memory knew it, on the night that renames it.
+	Formerly []string `json:"formerly,omitempty"`
+	Replaces []string `json:"-"`
 	// Example is a run with this signature.
-	Example     Example
-	First, Last reports.Sighting
+	Example Example          `json:"example"`
+	First   reports.Sighting `json:"first"`
+	Last    reports.Sighting `json:"last"`
 	// Hits counts its hits since it last returned, and HitsTonight those of the last night that has looked for it.
-	Hits, HitsTonight int
+	Hits        int `json:"hits"`
+	HitsTonight int `json:"hits_tonight"`
 	// Counted has the starts of its latest hits, oldest first. A run can be in several records, through merges and
 	// retries, but must count once.
-	Counted []time.Time
+	Counted []time.Time `json:"counted,omitempty"`
 	// Unreported says that it has a hit for which no night has failed yet, because that night did not finish.
-	Unreported bool
+	Unreported bool `json:"unreported,omitempty"`
 
 	// Tonight has its hits in the night that is added. Recovered says that this night fails for an unreported one.
-	Tonight   []Hit
-	Recovered bool
+	Tonight   []Hit `json:"-"`
+	Recovered bool  `json:"-"`
 }
 
 // apply makes the transition for an event, and reports whether there is one.
@@ -185,6 +223,22 @@ func (r *Row) Examples() (all []*Example) {
 func (r Row) Clone() Row {
 	r.Findings = slices.Clone(r.Findings)
 	r.Sources = slices.Clone(r.Sources)
+	return r
+}
+
+// Stored returns a copy without the fields that describe only the latest night, and that no file has.
+func (r Row) Stored() Row {
+	r = r.Clone()
+	r.Changed = false
+	r.OtherJobs = false
+	for i := range r.Findings {
+		r.Findings[i].Replaces = nil
+		r.Findings[i].Tonight = nil
+		r.Findings[i].Recovered = false
+	}
+	for i := range r.Sources {
+		r.Sources[i].tonight = tonight{}
+	}
 	return r
 }
 

@@ -63,7 +63,7 @@ type Violation struct {
 	Signature string `json:"signature"`
 	Why       string `json:"why"`
 	KnownBug  string `json:"known_bug,omitempty"` // see [reports.SuiteFinding]
-	// Formerly has the broader signatures that earlier releases gave it.
+	// Formerly has its former signatures, which are broader.
 	Formerly []string `json:"formerly,omitempty"`
 	// Had is what the run had had when it showed the violation.
 	Had *reports.Conditions `json:"had,omitempty"`
@@ -106,8 +106,8 @@ type Example struct {
 	// Settings are its values of the flags that describe the load. Profile has chosen the server's from its seed.
 	Settings map[string]string `json:"settings,omitempty"`
 	Profile  string            `json:"profile,omitempty"`
-	// Had is what it had had when it showed the finding. A repeat needs the same. Earlier releases did not record it,
-	// but Raced says whether their run had the race detector.
+	// Had is what it had had when it showed the finding. A repeat needs the same. If it is nil, only its history
+	// has that, and Raced says whether it had the race detector.
 	Had   *reports.Conditions `json:"had,omitempty"`
 	Raced bool                `json:"raced,omitempty"`
 	// Ignored has the signatures of known bugs that its faults may trigger, and that the job avoids.

@@ -167,7 +167,7 @@ func (s Source) isStale(run *Run) bool {
 }
 
 // sourceOf returns the source that a run belongs to, or nil. sought says that it is a repeat or a try for it. A shard
-// may have known a source under another ID, and earlier releases named only its example.
+// may have known a source under another ID.
 func (r *Row) sourceOf(run *Run) (_ *Source, sought bool) {
 	if TargetOf(run.Server) != r.Target && run.Server != "" {
 		return nil, false
@@ -175,7 +175,6 @@ func (r *Row) sourceOf(run *Run) (_ *Source, sought bool) {
 	sought = slices.ContainsFunc(run.Sought, r.has)
 	for _, matches := range []func(Source) bool{
 		func(s Source) bool { return sought && s.ID == run.Source },
-		func(s Source) bool { return sought && run.Source == "" && s.Example.ID == run.Of },
 		func(s Source) bool { return s.Job == run.Job && s.Class == run.Class },
 	} {
 		if i := slices.IndexFunc(r.Sources, matches); i >= 0 {

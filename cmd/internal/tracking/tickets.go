@@ -18,8 +18,6 @@ type Ticket struct {
 	Settles reports.FindingState `json:"settles,omitempty"`
 	// Claim says what settles it, as in "fixed in 4f2a9c1".
 	Claim string `json:"claim,omitempty"`
-	// Whole has no effect. In records of release 0755a3ee, it extended a ticket to other signatures.
-	Whole bool `json:"whole,omitempty"`
 }
 
 // Tolerates reports whether the ticket accepts the bug in any release.
@@ -44,7 +42,7 @@ type Known struct {
 	// BuiltIn names the targets of the catalogue, which other jobs with the same tickets may test.
 	BuiltIn []string `json:"built_in,omitempty"`
 	// Rows are those of earlier nights.
-	Rows Rows `json:"findings,omitempty"`
+	Rows Rows `json:"rows,omitempty"`
 }
 
 // Reason returns why a job passes despite a violation of a server, or "". Nothing else accepts a violation.
@@ -81,8 +79,7 @@ func (k Known) listing(target string, names history.Signatures) []Ticket {
 // applicable returns those of some tickets that still apply to the row.
 func (r Row) applicable(tickets []Ticket) []Ticket {
 	isOutdated := func(t Ticket) bool { return slices.Contains(r.Outdated, t.name()) }
-	// Release 0755a3ee recorded only the claim that a return had refuted, so any ticket beside it may be as old.
-	mayAllBeOld := r.ReturnedAt.IsZero() && slices.ContainsFunc(tickets, isOutdated)
+	mayAllBeOld := r.MoreOutdated && slices.ContainsFunc(tickets, isOutdated)
 
 	return slices.DeleteFunc(slices.Clone(tickets), func(t Ticket) bool {
 		return isOutdated(t) || !t.isClaim() && (r.State.gone() || mayAllBeOld)
@@ -126,7 +123,7 @@ func (k Known) speaksFor(r Row, f Finding) Ticket {
 // than its shards did.
 func (k *Known) Inherit(rows Rows) {
 	for _, r := range rows {
-		if (r.State.gone() || r.Outdated != nil) && !k.Rows.has(r.Target, r.Findings[0].Signature) {
+		if (r.State.gone() || r.Outdated != nil) && !k.Rows.Has(r.Target, r.Findings[0].Signature) {
 			k.Rows = append(k.Rows, r)
 		}
 	}

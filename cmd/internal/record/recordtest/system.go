@@ -35,7 +35,7 @@ type Run struct {
 	Reason checking.Reason
 	// Server and Variant say what it tests. The default is "raft".
 	Server, Variant string
-	// Formerly is the signature that an earlier release gave each of them.
+	// Formerly is the former signature of each of them.
 	Formerly string
 	Known    *history.KnownBug // the bug that has their symptom
 	// Faults are the families of its faults, and Episodes counts those of the tolerated finding [Tolerated].

@@ -1,7 +1,6 @@
 package tracking
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -10,13 +9,10 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// This file converts between rows and the list of findings that memories and records have.
+// This file reads the list of findings that memories and records of version 1 have in place of rows.
 
-// Rows are stored as a list of [Stored] findings.
-type Rows []Row
-
-// A Stored finding has the state of its row, whether or not a ticket accepts that.
-type Stored struct {
+// A FindingV1 has the state of its row, whether or not a ticket accepts that.
+type FindingV1 struct {
 	reports.SuiteFinding
 	Example    Example     `json:"example"`
 	Formerly   []string    `json:"formerly,omitempty"`
@@ -49,49 +45,15 @@ type withoutSources struct {
 	Finder     string    `json:"finder,omitempty"`
 }
 
-// Key identifies a finding.
-func (f Stored) Key() string { return f.Target + " " + f.Signature }
+func (f FindingV1) key() string { return f.Target + " " + f.Signature }
 
-// Active is that of its [Row].
-func (f Stored) Active() bool { return f.row().Active() }
-
-// Examples returns the runs that are kept for it.
-func (f Stored) Examples() (all []Example) {
-	r := f.row()
-	for _, e := range r.Examples() {
-		all = append(all, *e)
-	}
-	return all
-}
-
-// Flatten returns the findings of a row for storage.
-func (r Row) Flatten() (all []Stored) {
-	for i, listed := range r.list("") {
-		f := r.Findings[i]
-		all = append(all, Stored{
-			SuiteFinding: listed, Example: f.Example, Formerly: f.Formerly, Counted: f.Counted, Unreported: f.Unreported,
-			Night: r.Night, Watched: r.Watched,
-		})
-	}
-
-	first := &all[0]
-	first.Sources = r.Sources
-	first.Informed = r.Informed
-	first.FixedIn = r.Claim.Fixed
-	first.ReturnedAt = r.ReturnedAt
-	first.Listed = r.Listed
-	first.Outdated = r.Outdated
-	first.Extensions = r.Extensions
-	return all
-}
-
-// Load returns the rows of the findings that any release has stored.
-func Load(stored []Stored) (rows Rows) {
+// Migrate returns the rows of some findings.
+func Migrate(stored []FindingV1) (rows Rows) {
 	stored = migrated(stored)
 	places := map[string]int{}
 	for _, f := range stored {
 		if f.With == "" {
-			places[f.Key()] = len(rows)
+			places[f.key()] = len(rows)
 			rows = append(rows, f.row())
 		}
 	}
@@ -111,7 +73,7 @@ func Load(stored []Stored) (rows Rows) {
 	return rows
 }
 
-func (f Stored) finding() Finding {
+func (f FindingV1) finding() Finding {
 	return Finding{
 		Signature: f.Signature, Formerly: f.Formerly, Example: f.Example, First: f.First, Last: f.Last,
 		Hits: f.Hits, HitsTonight: f.HitsTonight, Counted: f.Counted, Unreported: f.Unreported,
@@ -119,18 +81,17 @@ func (f Stored) finding() Finding {
 }
 
 // row returns the row that begins with the finding.
-func (f Stored) row() Row {
+func (f FindingV1) row() Row {
 	r := Row{
 		Target: f.Target, Findings: []Finding{f.finding()}, Sources: slices.Clone(f.Sources),
 		Runs: f.Runs, RunsSinceHit: f.RunsSinceHit, Night: f.Night, Informed: f.Informed, SeenOn: strings.Fields(f.SeenOn),
 		Watched: f.Watched, ReturnedAt: f.ReturnedAt, Listed: f.Listed, Outdated: f.Outdated,
 		Accepted: f.Accepted, Unchecked: f.Unchecked, Extensions: f.Extensions, NightsLeft: f.NightsLeft,
 	}
-	for i := range r.Sources {
-		r.Sources[i].tonight = tonight{}
-	}
 
-	if r.Listed == nil { // earlier releases knew only these
+	// Release 0755a3ee recorded only the claim that a return had refuted, and not the time of that return.
+	r.MoreOutdated = r.Outdated != nil && r.ReturnedAt.IsZero()
+	if r.Listed == nil { // releases up to 0755a3ee knew only these
 		r.Listed = slices.DeleteFunc(distinct(f.Outdated, []string{f.Accepted, f.Settled}), func(name string) bool {
 			return name == ""
 		})
@@ -147,14 +108,14 @@ func (f Stored) row() Row {
 
 // migrated returns findings with a source for each that release e9c5298d has stored. They get the rows that their
 // page had.
-func migrated(stored []Stored) []Stored {
-	isOld := func(f Stored) bool { return f.Example.Signature == "" }
+func migrated(stored []FindingV1) []FindingV1 {
+	isOld := func(f FindingV1) bool { return f.Example.Signature == "" }
 	if !slices.ContainsFunc(stored, isOld) {
 		return stored
 	}
 
 	stored = slices.Clone(stored)
-	slices.SortStableFunc(stored, func(a, b Stored) int { return b.Hits - a.Hits })
+	slices.SortStableFunc(stored, func(a, b FindingV1) int { return b.Hits - a.Hits })
 	for i := range stored {
 		f := &stored[i]
 		if !isOld(*f) {
@@ -162,7 +123,7 @@ func migrated(stored []Stored) []Stored {
 		}
 		f.migrate()
 
-		k := slices.IndexFunc(stored[:i], func(first Stored) bool {
+		k := slices.IndexFunc(stored[:i], func(first FindingV1) bool {
 			sameRow := first.Target == f.Target && first.Open() == f.Open() && slices.Contains(f.Together, first.Signature)
 			return first.With == "" && sameRow
 		})
@@ -174,7 +135,7 @@ func migrated(stored []Stored) []Stored {
 	return stored
 }
 
-func (f *Stored) addSource(s Source) {
+func (f *FindingV1) addSource(s Source) {
 	i := slices.IndexFunc(f.Sources, func(other Source) bool { return other.Job == s.Job && other.Class == s.Class })
 	if i < 0 {
 		f.Sources = append(f.Sources, s)
@@ -183,7 +144,7 @@ func (f *Stored) addSource(s Source) {
 	}
 }
 
-func (f *Stored) migrate() {
+func (f *FindingV1) migrate() {
 	f.Example.Signature = f.Signature
 	f.Example.Sentence = f.Sentence
 	f.Example.Command = f.Command
@@ -199,21 +160,4 @@ func (f *Stored) migrate() {
 	f.SeenOn = strings.Join(distinct([]string{f.First.Server, f.Last.Server}), " ")
 	f.Informed = []string{f.Finder}
 	f.Unreported = f.Unreported && f.HitsTonight > 0
-}
-
-// MarshalJSON implements [json.Marshaler].
-func (rows Rows) MarshalJSON() ([]byte, error) {
-	var stored []Stored
-	for _, r := range rows {
-		stored = append(stored, r.Flatten()...)
-	}
-	return json.Marshal(stored)
-}
-
-// UnmarshalJSON implements [json.Unmarshaler].
-func (rows *Rows) UnmarshalJSON(text []byte) error {
-	var stored []Stored
-	err := json.Unmarshal(text, &stored)
-	*rows = Load(stored)
-	return err
 }
