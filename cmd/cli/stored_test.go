@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +19,9 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
+	"github.com/sunder-dev/sunder/cmd/internal/memory"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/stored"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
@@ -169,6 +172,10 @@ func TestStoredRunsCanBeRepeated(t *testing.T) {
 			providePrograms(t, args[i])
 		}
 		for i, arg := range args {
+			if arg == "--program" { // it must exist, but is never started
+				args[i+1] = filepath.Join(t.TempDir(), filepath.Base(args[i+1]))
+				require.NoError(t, os.WriteFile(args[i+1], nil, 0o755))
+			}
 			if arg == "--server-config" || arg == "--accept" {
 				paths := stored.Glob(t, "inputs/"+args[i+1])
 				args[i+1] = paths[0]
@@ -290,15 +297,13 @@ func TestStoredSearches(t *testing.T) {
 			require.NoError(t, err)
 			requireWhole(t, storedBytes(t, shard, "suite.json"), s)
 			l := storedLedger(t, shard)
-			requireWhole(t, storedBytes(t, shard, "ledger.json"), l)
 			runs += l.Runs()
 
-			require.NotEmpty(t, l.Findings)
+			require.NotEmpty(t, l.Archive)
 			require.Subset(t, storedLedger(t, merged).Archive, l.Archive)
-			for signature := range l.Findings {
-				require.Equal(t, reports.Failed, statusesByName(whole)[signature], signature)
-				require.Contains(t, storedLedger(t, merged).Findings, signature)
-				require.Contains(t, string(storedBytes(t, merged, "search.html")), signature)
+			for _, a := range l.Archive {
+				require.Equal(t, reports.Failed, statusesByName(whole)[a.Signature], a.Signature)
+				require.Contains(t, string(storedBytes(t, merged, "search.html")), a.Signature)
 			}
 			requireReportKeeps(t, shard, "invalid")
 		}
@@ -317,12 +322,143 @@ func TestStoredSearchesContinue(t *testing.T) {
 
 		after := storedLedger(t, dir)
 		require.Equal(t, before.Runs()+1, after.Runs())
-		require.Len(t, after.Archive, len(before.Findings))
+		require.NotEmpty(t, after.Archive)
+		require.Equal(t, before.Archive, after.Archive)
 		for _, a := range after.Archive {
-			require.Equal(t, before.Findings[a.Signature], a.Finding)
 			require.Contains(t, string(storedBytes(t, dir, "search.html")), a.Signature)
 		}
 	})
+}
+
+// A search of a Go program has counted its blocks.
+func TestStoredBlockCounts(t *testing.T) {
+	eachStored(t, "blocks/night", func(t *testing.T, dir string) {
+		s, err := reports.ReadSuite(dir)
+		require.NoError(t, err)
+		requireWhole(t, storedBytes(t, dir, "suite.json"), s)
+		merged := filepath.Join(t.TempDir(), "merged")
+
+		requireExit(t, child.Valid, "merge", merged, dir)
+
+		require.NotEmpty(t, storedLedger(t, dir).Blocks)
+		require.Equal(t, storedLedger(t, dir), storedLedger(t, merged))
+		require.JSONEq(t, string(storedBytes(t, dir, "blocks.json")), string(storedBytes(t, merged, "blocks.json")))
+		after, err := reports.ReadSuite(merged)
+		require.NoError(t, err)
+		require.Subset(t, after.Totals, s.Totals)
+	})
+}
+
+// The memory has two nights of one bug: the first made its reproducer, and the second had its ticket. The third knows
+// both, although the test case has another name today.
+func TestStoredTickets(t *testing.T) {
+	eachStored(t, "tickets", func(t *testing.T, dir string) {
+		t.Chdir(dir)
+		before, err := reports.ReadSuite("night")
+		require.NoError(t, err)
+		requireWhole(t, storedBytes(t, "night", "suite.json"), before)
+		was := before.Findings[0]
+
+		// The bug has several symptoms, so the night may also fail for one without a ticket.
+		code, stdout, stderr := typed(t, "suite", "nightly.yaml", "-o", "next", "--memory", "memory",
+			"--pass-despite", "findings.yaml", "--repeat-budget", "0s")
+
+		require.Contains(t, []int{child.Valid, child.Invalid}, code, stdout+stderr)
+		require.NotContains(t, stderr, "warning")
+		after, err := reports.ReadSuite("next")
+		require.NoError(t, err)
+		i := slices.IndexFunc(after.Findings, func(f reports.SuiteFinding) bool { return f.Signature == was.Signature })
+		require.GreaterOrEqual(t, i, 0, stdout)
+		f := after.Findings[i]
+		require.Equal(t, reports.StateAccepted, f.State)
+		require.Equal(t, "OPS-7", f.Accepted)
+		require.Equal(t, was.First, f.First)
+		require.Equal(t, "nightly: "+after.Outcomes[0].Class, f.FoundBy)
+		require.FileExists(t, filepath.Join("next", f.Reproducer, reproducer.File))
+		require.GreaterOrEqual(t, f.RateHits, 5)
+
+		a := app{Catalogue: Default()}
+		r, err := record.Load(t.Context(), a.system(), "next")
+		require.NoError(t, err)
+		example := r.Background.Rows[0].Sources[0].Example
+		require.True(t, example.Measured)
+		tonight := strings.Fields(r.Jobs[0].Cases[0].Command)[2:]
+		repeat, err := a.repeatOf(example, filepath.Join("next", f.Reproducer), tonight)
+		require.NoError(t, err)
+		require.Equal(t, was.Signature, repeat.Reproducer.Finding)
+	})
+}
+
+// A rate counts only while its checksum matches. [TestReproducersInDocs] checks the other reproducers of the manual.
+func TestStoredRatesStayValid(t *testing.T) {
+	paths := stored.Glob(t, "tickets/memory/findings/*/"+reproducer.File)
+	paths = append(paths, "../../docs/examples/hashicorp-raft/stale-candidate.yaml")
+	checked := 0
+	for _, path := range paths {
+		r, err := reproducer.ReadStored(path)
+		require.NoError(t, err)
+		if r.Rate.Of != "" { // release 0755a3ee wrote none
+			require.True(t, r.IsMeasured(), path)
+			checked++
+		}
+	}
+	require.GreaterOrEqual(t, checked, 3)
+}
+
+// filesIn returns the content of each file below a directory.
+func filesIn(t *testing.T, dir string) map[string]string {
+	files := map[string]string{}
+	require.NoError(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			files[path] = string(storedBytes(t, path))
+		}
+		return err
+	}))
+	return files
+}
+
+func TestNewerFilesAreRefusedAndStay(t *testing.T) {
+	t.Setenv("GITHUB_ACTIONS", "")
+	const (
+		search = "search --profile fixed --nodes 1 --nemesis none --min-rate 1 --time-limit 1s --time-budget 1ms "
+		suite  = "suite tickets/nightly.yaml --repeat-budget 0s --memory "
+	)
+	ofSuite := []string{
+		"report tickets/night", "merge out tickets/night", "suite tickets/nightly.yaml -o tickets/night",
+		"suite tickets/nightly.yaml -o tickets/night --resume", search + "-o tickets/night",
+	}
+	for file, commands := range map[string][]string{
+		"tickets/night/" + reports.RecordFile: ofSuite,
+		"tickets/night/" + reports.SuiteFile:  ofSuite,
+		"search/shard-1/" + ledger.File: {
+			"report search/shard-1", "merge out search/shard-1 search/shard-2", search + "-o search/shard-1",
+			search + "-o out --ledger search/shard-1/ledger.json",
+		},
+		"tickets/memory/" + memory.File: {
+			"report tickets/night --memory tickets/memory", "merge out tickets/night --memory tickets/memory",
+			suite + "tickets/memory -o out", search + "-o out --memory tickets/memory",
+		},
+	} {
+		for _, command := range commands {
+			t.Run(filepath.Base(file)+"/"+command, func(t *testing.T) {
+				dir := t.TempDir()
+				require.NoError(t, os.CopyFS(dir, os.DirFS(stored.Path("f5fad85c"))))
+				t.Chdir(dir)
+				requireExit(t, child.Valid, "report", "tickets/night") // it writes the pages
+				requireExit(t, child.Valid, "report", "search/shard-1")
+				newer := `{"version":3,"outcomes":1,"rows":1,"searches":1,"lines":"all"}` + "\n"
+				require.NoError(t, os.WriteFile(file, []byte(newer), 0o644))
+				before := filesIn(t, filepath.Dir(file))
+
+				code, stdout, stderr := typed(t, strings.Fields(command)...)
+
+				require.NotEqual(t, child.Valid, code)
+				require.Contains(t, stdout+stderr, "has version 3, but this sunder reads only up to version 2; upgrade sunder")
+				require.NotContains(t, stdout+stderr, "damaged")
+				require.Equal(t, before, filesIn(t, filepath.Dir(file)))
+			})
+		}
+	}
 }
 
 // The night in the directory nightly had two findings: a crash of the target crashing, and a lost update of raft.
