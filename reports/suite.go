@@ -128,18 +128,6 @@ func (s Suite) Worst() Status {
 	return Unknown
 }
 
-// Claim creates suite.json with the planned runs. It returns [fs.ErrExist] if the directory already has a suite.
-func (s Suite) Claim(dir string) error {
-	f, err := os.OpenFile(filepath.Join(dir, SuiteFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	return s.Save(dir)
-}
-
 // Save writes suite.json atomically.
 func (s Suite) Save(dir string) error {
 	s.Version = SuiteVersion

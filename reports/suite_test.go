@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"io/fs"
 	"testing"
 	"time"
 
@@ -19,11 +18,9 @@ func aSuite() Suite {
 	}}
 }
 
-// Only one suite can claim a directory, and its file is readable from the start.
-func TestASuiteClaimsItsDirectory(t *testing.T) {
+func TestASuiteIsReadAsItWasSaved(t *testing.T) {
 	dir := t.TempDir()
-	require.NoError(t, aSuite().Claim(dir))
-	require.ErrorIs(t, aSuite().Claim(dir), fs.ErrExist)
+	require.NoError(t, aSuite().Save(dir))
 	s, err := ReadSuite(dir)
 	require.NoError(t, err)
 	require.Equal(t, aSuite(), s)

@@ -51,8 +51,6 @@ func (n *Night) updateSources(r *Row, fresh map[*Run]bool) (runs, clean int) {
 		case s.runs > 0:
 			s.Quiet++
 		}
-		s.RateHits = s.Rate().Hits
-		s.RateRuns = s.Rate().Tries
 		n.addObstacles(s, *r)
 		r.SeenOn = distinct(r.SeenOn, []string{s.Server})
 		runs += s.runs

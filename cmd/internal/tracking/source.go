@@ -36,11 +36,9 @@ type Source struct {
 	Example Example `json:"example"`
 	Apart   bool    `json:"apart,omitempty"`
 
-	// Hits and Runs count its planned runs, and RateHits and RateRuns are its [Source.Rate]. They are only for scripts.
-	Hits     int `json:"hits"`
-	Runs     int `json:"runs"`
-	RateHits int `json:"rate_hits"`
-	RateRuns int `json:"rate_runs"`
+	// Hits and Runs count its planned runs.
+	Hits int `json:"hits"`
+	Runs int `json:"runs"`
 	// Repeats and RepeatHits count the conclusive tries of the Example, and Misses the latest clean ones in a row.
 	Repeats    int `json:"repeats,omitempty"`
 	RepeatHits int `json:"repeat_hits,omitempty"`
