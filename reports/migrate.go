@@ -12,8 +12,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// This file has all that is known about version 1 of results.json. Several releases wrote that version and each added
-// fields, so every step tests for its own.
+// This file has all that is known about version 1 of results.json and of suite.json. Several releases wrote that
+// version and each added fields, so every step tests for its own.
 
 // migrate brings the results of the run in a directory to the current version.
 func (r *Results) migrate(dir string) {
@@ -116,8 +116,17 @@ func addFindings(results []checking.Result, dir string) {
 	}
 }
 
-// WithCurrentName returns a stored outcome under the name that its test case has now. The readers of suite.json and of
-// a record call it.
+// migrate renames the test cases of a suite.
+func (s *Suite) migrate() {
+	if s.Version == SuiteVersion {
+		return
+	}
+	for i, o := range s.Outcomes {
+		s.Outcomes[i] = o.WithCurrentName()
+	}
+}
+
+// WithCurrentName returns a stored outcome under the name that its test case has now.
 func (o Outcome) WithCurrentName() Outcome {
 	o.Name = history.CurrentTestCase(o.Name, o.Entry)
 	o.Class = history.CurrentTestCase(o.Class, o.Entry)

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 // The files that a suite writes next to its runs.
@@ -21,6 +23,9 @@ const (
 	// RecordFile has the plan and the attempts, from which the others are computed. Only sunder should read it.
 	RecordFile = "record.jsonl"
 )
+
+// SuiteVersion is the version of the format of [SuiteFile].
+const SuiteVersion = 2
 
 // Status is the result of a run compared with its expectation.
 type Status string
@@ -66,7 +71,8 @@ type Outcome struct {
 // Suite is the result of a suite, or of one shard of it. The file is updated after every run, so it survives a killed
 // suite.
 type Suite struct {
-	Name string `json:"name"` // the name of the suite
+	Version int    `json:"version"` // the version of the format, 2; a file without it has version 1
+	Name    string `json:"name"`    // the name of the suite
 	// Part is the number of the shard, from 1, and Parts the number of shards. Both are 0 for a whole suite.
 	Part    int       `json:"part,omitempty"`
 	Parts   int       `json:"parts,omitempty"`
@@ -119,20 +125,9 @@ func (s Suite) Worst() Status {
 	return Unknown
 }
 
-// Claim creates suite.json with the planned runs. It returns [fs.ErrExist] if the directory already has a suite.
-func (s Suite) Claim(dir string) error {
-	f, err := os.OpenFile(filepath.Join(dir, SuiteFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	return s.Save(dir)
-}
-
 // Save writes suite.json atomically.
 func (s Suite) Save(dir string) error {
+	s.Version = SuiteVersion
 	b, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return err
@@ -150,11 +145,12 @@ func ReadSuite(dir string) (s Suite, err error) {
 	if err != nil {
 		return s, err
 	}
-	if err := json.Unmarshal(b, &s); err != nil {
+	newer := history.CheckVersion(history.VersionOf(b, "version"), SuiteVersion)
+	if err := cmp.Or(newer, json.Unmarshal(b, &s)); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}
-	for i, o := range s.Outcomes {
-		s.Outcomes[i] = o.WithCurrentName()
+	s.migrate()
+	for _, o := range s.Outcomes {
 		if !slices.Contains(Statuses(), o.Status) {
 			return s, fmt.Errorf("%s: run %q has the unknown status %q", path, o.Name, o.Status)
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/search"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
@@ -214,7 +215,11 @@ func (a app) refreshIndex(ctx context.Context, dir string) error {
 			err = errors.Join(err, a.refresh(ctx, below))
 		}
 	}
-	return errors.Join(err, a.refresh(ctx, dir), index.Write(dir))
+	own := a.refresh(ctx, dir)
+	if errors.Is(own, history.ErrNewer) {
+		return errors.Join(err, own)
+	}
+	return errors.Join(err, own, index.Write(dir))
 }
 
 // refresh computes the result of the suite or search in a directory again, unless it has none or is still running.

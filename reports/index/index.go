@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -357,8 +358,11 @@ func polyline(values []float64, width, height float64) string {
 	return strings.TrimSpace(b.String())
 }
 
-// Replaceable returns an error if a directory has an index.html that sunder did not write.
+// Replaceable returns an error if a directory has an index.html that sunder did not write, or a newer suite.
 func Replaceable(dir string) error {
+	if _, err := reports.ReadSuite(dir); errors.Is(err, history.ErrNewer) {
+		return err
+	}
 	path := filepath.Join(dir, reports.IndexFile)
 	b, err := os.ReadFile(path)
 	switch {

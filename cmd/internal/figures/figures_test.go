@@ -53,7 +53,7 @@ func scoreFigures(t *testing.T) map[string]string {
 		s, err := score.Read(file)
 		require.NoError(t, err)
 		require.Equal(t, commit, s.Build["revision"], "%s measures another commit", file)
-		servers.Merge(s)
+		servers.Runs = append(servers.Runs, s.Runs...)
 	}
 
 	var rows []string

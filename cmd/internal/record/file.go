@@ -13,13 +13,12 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
 // version is the version of the file's format.
-const version = 1
-
-var errNewer = errors.New("a later release of sunder wrote it")
+const version = 2
 
 // An entry is one line of the file. It depends on no line other than its job's plan, so a damaged one costs little.
 type entry struct {
@@ -89,12 +88,17 @@ func (r Record) encode(w io.Writer) error {
 func decode(text []byte) (r Record, damage error) {
 	numbers := map[int]int{} // of the jobs in r, by their numbers in the file, which differ if a plan is lost
 	lines, promised := 0, 0
+	current := false // the first line has said that the file needs no migration
 	for line := range bytes.Lines(text) {
 		lines++
 		var e entry
 		err := json.Unmarshal(line, &e)
-		if e.Version > version {
-			return Record{}, fmt.Errorf("the record has version %d: %w", e.Version, errNewer)
+		if newer := history.CheckVersion(e.Version, version); newer != nil {
+			return Record{}, newer
+		}
+		current = current || e.Version == version
+		if err == nil && !current {
+			err = e.migrate(line)
 		}
 		if err == nil {
 			if e.Plan != nil {
@@ -124,8 +128,10 @@ func (r *Record) apply(e entry) error {
 	case e.Version > 0:
 		r.Merged = e.Merged
 	case e.Background != nil:
+		if err := e.Background.Rows.Validate(); err != nil {
+			return err
+		}
 		r.Background = *e.Background
-		r.Background.migrate()
 	case e.Problem != nil:
 		e.Problem.Status = reports.Broken
 		r.Problems = append(r.Problems, *e.Problem)
@@ -137,7 +143,6 @@ func (r *Record) apply(e entry) error {
 		if err := e.Plan.validate(); err != nil {
 			return err
 		}
-		e.Plan.renameCases()
 		r.Jobs = append(r.Jobs, Job{Plan: *e.Plan, State: Running})
 	case e.Job < 1 || e.Job > len(r.Jobs):
 		return errors.New("it belongs to no plan")

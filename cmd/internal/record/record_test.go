@@ -15,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/record/recordtest"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -173,9 +174,10 @@ func TestASuiteHidesNoOtherFailureInItsDirectory(t *testing.T) {
 
 func TestARecordOfALaterReleaseIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.RecordFile), []byte(`{"version":2}`), 0o644))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, reports.RecordFile), []byte(`{"version":3}`), 0o644))
 	_, err := record.Open(t.Context(), always(valid), dir)
-	require.ErrorContains(t, err, "version 2")
+	require.ErrorIs(t, err, history.ErrNewer)
+	require.ErrorContains(t, err, "version 3")
 }
 
 func TestAViolationThatALaterCheckFindsCounts(t *testing.T) {

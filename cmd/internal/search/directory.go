@@ -21,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -72,7 +73,7 @@ func (s Search) readLedger(last record.Record) (l *ledger.Ledger, damage, err er
 		if err := l.Merge(own); err != nil {
 			return nil, nil, fmt.Errorf("%s: %w; %s", s.Out, err, remedy)
 		}
-	case errors.Is(err, ledger.ErrVersion) || len(last.Jobs) == 0: // without a search, the file may not be ours
+	case errors.Is(err, history.ErrNewer) || len(last.Jobs) == 0: // without a search, the file may not be ours
 		return nil, nil, err
 	default:
 		damage = err
@@ -122,6 +123,9 @@ func (s *state) saveLedger() error {
 func Refresh(ctx context.Context, d *record.Dir) error {
 	if d.Record().Has(record.Search) {
 		l, err := ledger.Read(d.Path)
+		if errors.Is(err, history.ErrNewer) {
+			return err
+		}
 		if err != nil {
 			l = emptyLedger(d.Record())
 		}
@@ -148,6 +152,9 @@ func Abandon(ctx context.Context, sys record.System, out string, cause error) er
 	return record.IfIdle(ctx, sys, out, func(d *record.Dir) error {
 		if !d.Record().Has(record.Search) || d.Record().Has(record.Suite) {
 			return nil
+		}
+		if _, err := ledger.Read(out); errors.Is(err, history.ErrNewer) {
+			return err
 		}
 
 		cause = fmt.Errorf("it could not begin, so all other results here are those of an earlier search: %w", cause)

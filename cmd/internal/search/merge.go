@@ -10,6 +10,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
 
@@ -35,8 +36,7 @@ func Merge(
 
 	ran := mergeCoverage(parts)
 	d.SearchPage = func(w io.Writer, result record.Result) error { return writePage(w, out, l, ran, result) }
-	writeLedger := func(result record.Result) error {
-		l.Findings = copyFindings(out, result)
+	writeLedger := func() error {
 		return errors.Join(sys.Replace(filepath.Join(out, ledger.File), l.Encode), saveCoverage(sys, out, ran))
 	}
 	return d.Merge(ctx, parts, writeLedger, show).Suite, nil
@@ -47,6 +47,9 @@ func Merge(
 func mergeLedgers(parts []record.Part) (merged *ledger.Ledger, _ error) {
 	for i, p := range parts {
 		l, err := ledger.Read(p.Dir)
+		if errors.Is(err, history.ErrNewer) {
+			return nil, err
+		}
 		if err != nil && !p.Has(record.Search) {
 			continue
 		}

@@ -36,11 +36,9 @@ type Source struct {
 	Example Example `json:"example"`
 	Apart   bool    `json:"apart,omitempty"`
 
-	// Hits and Runs count its planned runs, and RateHits and RateRuns are its [Source.Rate]. They are only for scripts.
-	Hits     int `json:"hits"`
-	Runs     int `json:"runs"`
-	RateHits int `json:"rate_hits"`
-	RateRuns int `json:"rate_runs"`
+	// Hits and Runs count its planned runs.
+	Hits int `json:"hits"`
+	Runs int `json:"runs"`
 	// Repeats and RepeatHits count the conclusive tries of the Example, and Misses the latest clean ones in a row.
 	Repeats    int `json:"repeats,omitempty"`
 	RepeatHits int `json:"repeat_hits,omitempty"`
@@ -167,7 +165,7 @@ func (s Source) isStale(run *Run) bool {
 }
 
 // sourceOf returns the source that a run belongs to, or nil. sought says that it is a repeat or a try for it. A shard
-// may have known a source under another ID, and earlier releases named only its example.
+// may have known a source under another ID.
 func (r *Row) sourceOf(run *Run) (_ *Source, sought bool) {
 	if TargetOf(run.Server) != r.Target && run.Server != "" {
 		return nil, false
@@ -175,7 +173,6 @@ func (r *Row) sourceOf(run *Run) (_ *Source, sought bool) {
 	sought = slices.ContainsFunc(run.Sought, r.has)
 	for _, matches := range []func(Source) bool{
 		func(s Source) bool { return sought && s.ID == run.Source },
-		func(s Source) bool { return sought && run.Source == "" && s.Example.ID == run.Of },
 		func(s Source) bool { return s.Job == run.Job && s.Class == run.Class },
 	} {
 		if i := slices.IndexFunc(r.Sources, matches); i >= 0 {
