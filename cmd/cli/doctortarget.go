@@ -23,6 +23,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 )
@@ -140,7 +141,7 @@ func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, forma
 			"The node logs are in %s.\n", logs)
 		return cmdline.ExitCode(child.Invalid)
 	}
-	next := "sunder run --target " + child.Quote(t.target)
+	next := "sunder run --target " + foreign.Quote(t.target)
 	if cmd.Flags().Changed("nodes") {
 		next += " --nodes " + strconv.Itoa(t.nodes)
 	}

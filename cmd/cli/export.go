@@ -11,11 +11,11 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/consistency"
-	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
 	"github.com/sunder-dev/sunder/cmd/internal/outdir"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
 )
@@ -95,7 +95,7 @@ func writeEDN(cmd *cobra.Command, w io.Writer, h *history.History, only *string)
 	if keys := keysOf(h); len(keys) > 1 && only == nil {
 		fmt.Fprintf(cmd.ErrOrStderr(), "note: the history has %d keys, so values are written as [key value], "+
 			"which elle-cli misreads; for elle-cli, export one key at a time, as with --key %s\n", len(keys),
-			console.EscapeLine(child.Quote(keys[0])))
+			console.EscapeLine(foreign.Quote(keys[0])))
 	}
 	return jepsen.WriteEDN(w, h, only)
 }

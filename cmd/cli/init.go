@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 //go:embed init.yaml
@@ -45,7 +45,7 @@ An existing file is not overwritten.`,
 			if err = errors.Join(err, file.Close()); err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s. Edit it, then run: sunder doctor --target %s\n", path, child.Quote(path))
+			fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s. Edit it, then run: sunder doctor --target %s\n", path, foreign.Quote(path))
 			return nil
 		},
 	}

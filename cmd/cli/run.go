@@ -25,6 +25,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/reports"
@@ -204,7 +205,7 @@ func (f *runFlags) printResult(say, stderr io.Writer, p *spec.Plan, o sunder.Out
 	f.say(console.New(say), o)
 	fmt.Fprintln(say, "repeat:", console.EscapeLine(repeat)) // not wrapped, so that it can be copied
 	repeatable := !f.spec.Manual && p.Mode == nil
-	switch dir := child.Quote(shortPath(o.Dir)); {
+	switch dir := foreign.Quote(shortPath(o.Dir)); {
 	case o.Verdict == checking.Invalid && repeatable:
 		fmt.Fprintf(say, "next: sunder shrink %[1]s, or sunder repeat %[1]s\n", dir)
 	case o.Verdict != checking.Valid && !f.verbose:

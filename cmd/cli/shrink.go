@@ -17,6 +17,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
 )
@@ -133,7 +134,7 @@ func (f *shrinkFlags) print(w io.Writer, r reproducer.Result) {
 	}
 	fmt.Fprintln(w, "report of a try:", filepath.Join(r.Hit.Dir, reports.HTMLFile))
 	fmt.Fprintln(w, "for maintainers:", filepath.Join(f.out, bugreport.File))
-	fmt.Fprintln(w, "to test a fix:   sunder repeat", child.Quote(path)+f.fixedServer(r.Reproducer))
+	fmt.Fprintln(w, "to test a fix:   sunder repeat", foreign.Quote(path)+f.fixedServer(r.Reproducer))
 }
 
 // fixedServer returns the flags with which 'sunder repeat' tests a fix. Without flags, it starts the reproducer's own
@@ -143,7 +144,7 @@ func (f *shrinkFlags) fixedServer(r reproducer.Reproducer) string {
 	case len(r.Starts()) > 0:
 		return ""
 	case r.Flags["bug"] != "":
-		return " --target " + child.Quote(cmp.Or(r.Target, r.System()))
+		return " --target " + foreign.Quote(cmp.Or(r.Target, r.System()))
 	case f.Targets[r.System()].WorkTree != nil:
 		return " --source YOUR_CHECKOUT"
 	}

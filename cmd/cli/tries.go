@@ -29,6 +29,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness/capability"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/programs"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -77,7 +78,7 @@ const allowUsage = "let a file from elsewhere use a program, host or server flag
 func checkAllowed(path string, settings reproducer.Flags, allowed []string) error {
 	var flags []string
 	for _, setting := range settings.Unnamed(allowed) {
-		flags = append(flags, "--allow "+child.Quote(setting))
+		flags = append(flags, "--allow "+foreign.Quote(setting))
 	}
 	if flags == nil {
 		return nil

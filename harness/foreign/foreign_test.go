@@ -46,3 +46,10 @@ func TestTailHasADefaultLimit(t *testing.T) {
 	require.LessOrEqual(t, len(l.String()), 400)
 	require.True(t, strings.HasSuffix(l.String(), "word after word"))
 }
+
+func TestQuote(t *testing.T) {
+	require.Equal(t, "partition:halves@leader,kill", Quote("partition:halves@leader,kill"))
+	require.Equal(t, `''`, Quote(""))
+	require.Equal(t, `'a b'`, Quote("a b"))
+	require.Equal(t, `'it'\''s'`, Quote("it's"))
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -101,7 +102,7 @@ func writeTotals(b *strings.Builder, s reports.Suite) {
 	}
 	fmt.Fprintf(b, "\n<details><summary>Known bugs and other caveats (%d)</summary>\n\n", len(s.Caveats))
 	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
-		fmt.Fprintf(b, "- In %s: %s\n", view.Count(s.Caveats[caveat], "run"), markdown(caveat))
+		fmt.Fprintf(b, "- In %s: %s\n", prose.Count(s.Caveats[caveat], "run"), markdown(caveat))
 	}
 	b.WriteString("\n</details>\n")
 }
@@ -167,7 +168,7 @@ func Annotations(s reports.Suite) string {
 			&b,
 			"::warning title=%s::%s not run, so the suite did not pass\n",
 			property.Replace(s.Name),
-			view.Count(skipped, "run"),
+			prose.Count(skipped, "run"),
 		)
 	}
 	if n > maxAnnotations {

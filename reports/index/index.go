@@ -18,6 +18,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -182,7 +183,7 @@ func newIndex(found reports.Runs) index {
 				target += " on " + r.Fleet
 			}
 			if r.Nodes > 0 && !r.AnySize {
-				target += ", " + view.Count(r.Nodes, "node")
+				target += ", " + prose.Count(r.Nodes, "node")
 			}
 			row = &indexRow{Target: target, Workload: r.Workload, Nemesis: r.Nemesis, Variant: r.Variant}
 			if r.AnyWorkload {

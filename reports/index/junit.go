@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -149,7 +150,7 @@ func findingLines(s reports.Suite) string {
 		}
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
-		fmt.Fprintf(&b, "in %s: %s\n", view.Count(s.Caveats[caveat], "run"), caveat)
+		fmt.Fprintf(&b, "in %s: %s\n", prose.Count(s.Caveats[caveat], "run"), caveat)
 	}
 	return b.String()
 }

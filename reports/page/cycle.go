@@ -9,6 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/consistency"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -33,7 +34,7 @@ func (p *Page) cycle(of string, data json.RawMessage) error {
 	}
 	e := Evidence{
 		Of: of, Heading: fmt.Sprintf("%s: a dependency cycle of %s", view.Capital(c.Anomaly),
-			view.Count(len(c.Txns), "transaction")),
+			prose.Count(len(c.Txns), "transaction")),
 		Figures: []Figure{{drawing: drawCycle(c), Caption: cycleCaption}},
 		Table:   Table{Head: []string{"From", "To", "Kind", "Why"}},
 		From:    history.Never,

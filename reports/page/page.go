@@ -24,6 +24,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/consistency"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -251,7 +252,7 @@ func detail(f history.Fault) string {
 	}{{"cut", len(f.Took.Cut)}, {"lossy", len(f.Took.Lossy)}, {"slow", len(f.Took.Slow)},
 		{"garbled", len(f.Took.Garbled)}} {
 		if links.many > 0 {
-			add(view.Count(links.many, "link") + " " + links.how)
+			add(prose.Count(links.many, "link") + " " + links.how)
 		}
 	}
 	if len(f.Took.Version) > 0 {
@@ -270,7 +271,7 @@ func (p Page) Calls() string {
 		mismatches += c.Mismatch
 	}
 	return fmt.Sprintf("%s completed, %d without effect, %d indeterminate",
-		view.Count(p.Summary.OK+mismatches, "call"), p.Summary.Fail-mismatches, p.Summary.Info)
+		prose.Count(p.Summary.OK+mismatches, "call"), p.Summary.Fail-mismatches, p.Summary.Info)
 }
 
 // Sites describes the sites of the cluster; it is empty if there is only one.

@@ -10,6 +10,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -144,7 +145,7 @@ func (v observed) stability() (answer, bool) {
 	}
 	a := answer{
 		Question: "How stable are leaders?",
-		Answer: fmt.Sprintf("%s under load (%.1f per minute)", view.Count(elections, "election"),
+		Answer: fmt.Sprintf("%s under load (%.1f per minute)", prose.Count(elections, "election"),
 			float64(elections)/minutes),
 	}
 	switch {
@@ -195,11 +196,11 @@ func (v observed) detection() (answer, bool) {
 	}
 	a, took := answer{Question: "How long does a failover take?"}, all[0].NewLeader
 	if took.N == all[0].Unfinished {
-		a.Look, a.Answer = true, view.Count(took.N, "fault")+" hit the leader, and no new leader was elected."
+		a.Look, a.Answer = true, prose.Count(took.N, "fault")+" hit the leader, and no new leader was elected."
 		return a, true
 	}
 	a.Answer = fmt.Sprintf("%s took %s (median), %s at most%s",
-		view.Count(took.N, "failover"), milli(took.Median), milli(took.Most), v.timeouts(took.Most))
+		prose.Count(took.N, "failover"), milli(took.Median), milli(took.Most), v.timeouts(took.Most))
 	if caveat := liveness.TimingCaveat(v.test); caveat != "" {
 		a.Answer += ", " + caveat
 	}
@@ -283,13 +284,13 @@ func (v observed) minority() (answer, bool) {
 			}
 		}
 	}
-	a.Answer = fmt.Sprintf("Nodes were cut off from a majority %s; ", view.Count(len(stretches), "time"))
+	a.Answer = fmt.Sprintf("Nodes were cut off from a majority %s; ", prose.Count(len(stretches), "time"))
 	if total == 0 {
 		a.Answer += "no call to them succeeded in that time."
 		return a, true
 	}
 	a.Look = true
-	a.Answer += fmt.Sprintf("%s to them succeeded in that time: %s.", view.Count(total, "call"), listed(answered))
+	a.Answer += fmt.Sprintf("%s to them succeeded in that time: %s.", prose.Count(total, "call"), listed(answered))
 	return a, true
 }
 
@@ -312,14 +313,14 @@ func (v observed) recovery() (answer, bool) {
 	s := v.served.AfterHeal
 	a := answer{Question: "How soon does the cluster serve after a heal?", Look: s.N < heals}
 	if s.N == 0 {
-		a.Answer = fmt.Sprintf("No call succeeded after any of the %s.", view.Count(heals, "heal"))
+		a.Answer = fmt.Sprintf("No call succeeded after any of the %s.", prose.Count(heals, "heal"))
 		return a, heals > 0 && v.served.Longest > 0
 	}
 	a.From, a.To = s.MostFrom-time.Second/2, s.MostFrom+s.Most+time.Second/2
 	a.Answer = fmt.Sprintf("After %s the first call succeeded within %s (median), %s at most.",
-		view.Count(s.N, "heal"), milli(s.Median), milli(s.Most))
+		prose.Count(s.N, "heal"), milli(s.Median), milli(s.Most))
 	if a.Look {
-		a.Answer += fmt.Sprintf(" After %s none did.", view.Count(heals-s.N, "heal"))
+		a.Answer += fmt.Sprintf(" After %s none did.", prose.Count(heals-s.N, "heal"))
 	}
 	return a, true
 }
@@ -330,7 +331,7 @@ func longestOutage(a liveness.Availability) *answer {
 	if s := a.AfterFault; s.N > 0 {
 		text += fmt.Sprintf(
 			" Over %s, maintenance included, the next success came %s (median) after the fault began, %s at most.",
-			view.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
+			prose.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
 	}
 	return &answer{Question: "How long was the longest outage?", Answer: text, From: a.From, To: a.From + a.Longest}
 }
@@ -356,7 +357,7 @@ func (v observed) survival(results []checking.Result) answer {
 	a := answer{
 		Question: "Did acknowledged writes survive?",
 		Look:     true,
-		Answer:   view.Count(writes, "write") + " acknowledged. ",
+		Answer:   prose.Count(writes, "write") + " acknowledged. ",
 	}
 	verdict := checking.Worst(results)
 	if reads == 0 && verdict != checking.Invalid {
@@ -364,7 +365,7 @@ func (v observed) survival(results []checking.Result) answer {
 		return a
 	}
 	a.Answer += fmt.Sprintf("%s at the end, from %d of %s. ",
-		view.Count(reads, "read"), len(at), view.Count(len(v.test.Nodes), "node"))
+		prose.Count(reads, "read"), len(at), prose.Count(len(v.test.Nodes), "node"))
 	switch verdict {
 	case checking.Valid:
 		a.Look = slices.ContainsFunc(results, func(r checking.Result) bool { return len(r.Tolerated) > 0 })

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/consistency"
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports/view"
 )
 
@@ -48,7 +49,7 @@ func totalsPanel(d *drawing, a axis, y float64, t consistency.Totals) float64 {
 		if r.Wrong {
 			class, reads = "total wrong", "wrong read"
 		}
-		title := fmt.Sprintf("%s at %s: %d to %d", view.Count(r.Reads, reads), view.At(r.From), r.Min, r.Max)
+		title := fmt.Sprintf("%s at %s: %d to %d", prose.Count(r.Reads, reads), view.At(r.From), r.Min, r.Max)
 		for _, amount := range slices.Compact([]int64{r.Min, r.Max}) {
 			d.box(a.x(r.From), place(amount)-markHeight/2, a.x(r.From+t.Width)-a.x(r.From), markHeight, class, title)
 		}

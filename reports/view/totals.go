@@ -22,9 +22,9 @@ func Totals(s reports.Suite) (lines []reports.Line) {
 	lines = t.Properties
 	for _, server := range t.Servers {
 		text := fmt.Sprintf("%s: %d of %s linearizable; Porcupine confirmed %s; %s with one leader; %s, %s, %s",
-			server.Server, server.Linearizable.Yes, Count(server.Runs, "run"), Count(server.ConfirmedKeys, "key"),
-			Count(server.Terms, "term"), Count(server.Partitions, "partition"), Count(server.Crashes, "crash"),
-			Count(server.PowerFailures, "power failure"))
+			server.Server, server.Linearizable.Yes, prose.Count(server.Runs, "run"), prose.Count(server.ConfirmedKeys, "key"),
+			prose.Count(server.Terms, "term"), prose.Count(server.Partitions, "partition"), prose.Count(server.Crashes, "crash"),
+			prose.Count(server.PowerFailures, "power failure"))
 		lines = append(lines, reports.Line{Label: "server", Text: text})
 	}
 	lines = append(lines, t.Remarks...)
@@ -60,7 +60,7 @@ func totalsOf(s reports.Suite) *totals {
 	}
 	t.Remarks = remarks(s.Totals)
 	if n := s.Count(reports.Broken) + s.Count(reports.NotRun); n > 0 {
-		text := Count(n, "test case") + " had an error or did not run"
+		text := prose.Count(n, "test case") + " had an error or did not run"
 		t.Remarks = append(t.Remarks, reports.Line{Label: "missing", Text: text})
 	}
 	violations := sum(t.Servers, func(t reports.Totals) int { return t.Linearizable.No + t.OneLeader.No })
@@ -83,11 +83,11 @@ func properties(all []reports.Totals) []reports.Line {
 	linearizable := answer(all, func(t reports.Totals) reports.Answers { return t.Linearizable })
 	if keys := sum(all, func(t reports.Totals) int { return t.Keys }); keys > 0 {
 		confirmed := sum(all, func(t reports.Totals) int { return t.ConfirmedKeys })
-		linearizable += fmt.Sprintf("; Porcupine confirmed %d of %s", confirmed, Count(keys, "register key"))
+		linearizable += fmt.Sprintf("; Porcupine confirmed %d of %s", confirmed, prose.Count(keys, "register key"))
 	}
 	oneLeader := answer(all, func(t reports.Totals) reports.Answers { return t.OneLeader })
 	if terms := sum(all, func(t reports.Totals) int { return t.Terms }); terms > 0 {
-		oneLeader += fmt.Sprintf("; %s had exactly one", Count(terms, "term"))
+		oneLeader += fmt.Sprintf("; %s had exactly one", prose.Count(terms, "term"))
 	}
 	return []reports.Line{{Label: "linearizable", Text: linearizable}, {Label: "one leader", Text: oneLeader}}
 }
@@ -97,7 +97,7 @@ func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) strin
 	yes := sum(all, func(t reports.Totals) int { return of(t).Yes })
 	no := sum(all, func(t reports.Totals) int { return of(t).No })
 	unknown := sum(all, func(t reports.Totals) int { return of(t).Unknown })
-	runs := Count(sum(all, func(t reports.Totals) int { return t.Runs }), "run")
+	runs := prose.Count(sum(all, func(t reports.Totals) int { return t.Runs }), "run")
 	switch {
 	case no > 0:
 		return fmt.Sprintf("NO in %d of %s", no, runs)
@@ -127,7 +127,7 @@ func remarks(all []reports.Totals) (lines []reports.Line) {
 			found += n
 		}
 		if t.Starved > 0 {
-			starved = append(starved, fmt.Sprintf("%d of %s of %s", t.Starved, Count(t.Runs, "run"), t.Server))
+			starved = append(starved, fmt.Sprintf("%d of %s of %s", t.Starved, prose.Count(t.Runs, "run"), t.Server))
 		}
 	}
 
@@ -135,7 +135,7 @@ func remarks(all []reports.Totals) (lines []reports.Line) {
 		lines = append(lines, reports.Line{Label: "other faults", Text: listCounts(others)})
 	}
 	if controls := sum(all, func(t reports.Totals) int { return t.Controls }); controls > 0 {
-		text := fmt.Sprintf("%s had to find a violation, and %d did", Count(controls, "more run"), found)
+		text := fmt.Sprintf("%s had to find a violation, and %d did", prose.Count(controls, "more run"), found)
 		lines = append(lines, reports.Line{Label: "controls", Text: strings.TrimSuffix(text+": "+listCounts(expected), ": ")})
 	}
 	if starved != nil {
@@ -182,7 +182,7 @@ func gapsOf(all []reports.Totals) (gaps []gap) {
 	}
 
 	for _, what := range slices.Sorted(maps.Keys(runs)) {
-		where := Count(runs[what], "run") + " of " + prose.List(servers[what])
+		where := prose.Count(runs[what], "run") + " of " + prose.List(servers[what])
 		differs := func(t reports.Totals) bool { return t.Gaps[what] != t.Runs }
 		if runs[what] > 1 && !slices.ContainsFunc(all, differs) {
 			where = "all runs"

@@ -54,7 +54,7 @@ var functions = template.FuncMap{
 	"troubles": troubles,
 	"totals":   totalsOf,
 	"window":   Window,
-	"count":    Count,
+	"count":    prose.Count,
 	"class":    func(s reports.Status) string { return strings.ReplaceAll(string(s), " ", "-") },
 }
 
@@ -82,6 +82,3 @@ func Clip(s string, n int) string { return foreign.Clip(s, n) }
 
 // Capital capitalizes the first letter.
 func Capital(s string) string { return prose.Capital(s) }
-
-// Count returns a number with its noun, such as "1 node" or "3 nodes".
-func Count(n int, thing string) string { return prose.Count(n, thing) }

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/fleet/provider"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/secret"
@@ -177,7 +177,7 @@ func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[
 func (o *options) Describe(w io.Writer, t *harness.Test) error {
 	f := o.file
 	var text strings.Builder
-	fmt.Fprintf(&text, "A run would check that these members report the cluster %s:\n", child.Quote(f.Cluster))
+	fmt.Fprintf(&text, "A run would check that these members report the cluster %s:\n", foreign.Quote(f.Cluster))
 	for _, name := range f.names() {
 		fmt.Fprintf(&text, "  %s  %s\n", name, f.Nodes[name].Client)
 	}
@@ -188,7 +188,7 @@ func (o *options) Describe(w io.Writer, t *harness.Test) error {
 		for _, name := range f.names() {
 			args, _ := f.command(texts, name) // Read has validated it
 			for i, arg := range args {
-				args[i] = child.Quote(arg)
+				args[i] = foreign.Quote(arg)
 			}
 			fmt.Fprintf(&text, "  %s\n", strings.Join(args, " "))
 		}

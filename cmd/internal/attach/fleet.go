@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/node"
@@ -86,7 +85,7 @@ func (f *fleet) open(ctx context.Context, target, dir string) (facts map[string]
 	j.Prefix = f.file.Prefix + j.Owner + "/"
 	if unfinished {
 		err = errJournal.errorf("an earlier run has not undone its changes; run: sunder heal %s",
-			child.Quote(f.file.path))
+			foreign.Quote(f.file.path))
 	} else if facts, err = f.examine(ctx, j.Prefix); err == nil {
 		j.Members = map[string]string{}
 		for _, n := range f.nodes {
@@ -314,7 +313,7 @@ func (f *fleet) Close() (err error) {
 	}
 	if f.journal != nil {
 		if _, err = f.finish(context.Background(), false); err != nil {
-			err = fmt.Errorf("%w: %w\nTo try again, run: sunder heal %s", ErrUnfinished, err, child.Quote(f.file.path))
+			err = fmt.Errorf("%w: %w\nTo try again, run: sunder heal %s", ErrUnfinished, err, foreign.Quote(f.file.path))
 		}
 		f.stopWatchdog()
 		err = errors.Join(err, f.journal.close())

@@ -96,10 +96,7 @@ func (e *Ended) readResults(dir string) {
 func CommandLine(args []string) string {
 	words := []string{"sunder run"}
 	for _, a := range args {
-		words = append(words, Quote(a))
+		words = append(words, foreign.Quote(a))
 	}
 	return strings.Join(words, " ")
 }
-
-// Quote makes a word safe for a shell.
-func Quote(word string) string { return foreign.Quote(word) }

@@ -33,10 +33,3 @@ kill -9 $$`)
 	verdict, _ := end.Says()
 	require.Equal(t, checking.Invalid, verdict)
 }
-
-func TestQuote(t *testing.T) {
-	require.Equal(t, "partition:halves@leader,kill", child.Quote("partition:halves@leader,kill"))
-	require.Equal(t, `''`, child.Quote(""))
-	require.Equal(t, `'a b'`, child.Quote("a b"))
-	require.Equal(t, `'it'\''s'`, child.Quote("it's"))
-}

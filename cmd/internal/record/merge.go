@@ -14,8 +14,8 @@ import (
 
 	"github.com/kballard/go-shellquote"
 
-	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // A Part is a directory to merge.
@@ -274,7 +274,7 @@ func Relocate(command, out string, names map[string]string) string {
 				word = prefix + filepath.Join(out, names[name], filepath.Join(elements[k+1:]...))
 			}
 		}
-		words[i] = child.Quote(word)
+		words[i] = foreign.Quote(word)
 	}
 	return strings.Join(words, " ")
 }

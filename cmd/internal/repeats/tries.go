@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // Tries is the [reproducer.Runner] of a job: each try is an attempt. It is not safe for concurrent use.
@@ -120,7 +121,7 @@ func (t *Tries) Shrink(
 		if err := result.Write(result.Hit.Dir); err != nil {
 			return result, remark, err
 		}
-		remark.Command = "sunder repeat " + child.Quote(result.Hit.Dir)
+		remark.Command = "sunder repeat " + foreign.Quote(result.Hit.Dir)
 		remark.Attempt = t.begun[result.Hit.Dir].Number
 		remark.Hits = result.Rate.Hits
 		remark.Tries = result.Rate.Tries

@@ -12,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/score"
 )
@@ -100,7 +101,7 @@ func isForgivable(run *reports.Summary) bool {
 func (r Runner) searchCommand(c Cell) string {
 	command := fmt.Sprintf("sunder search --time-budget %s --seed %d", r.Limit, c.Seed)
 	for _, arg := range c.SearchArgs() {
-		command += " " + child.Quote(arg)
+		command += " " + foreign.Quote(arg)
 	}
 	return command
 }

@@ -14,13 +14,13 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/coverage"
 	"github.com/sunder-dev/sunder/cmd/internal/dirlock"
 	"github.com/sunder-dev/sunder/cmd/internal/ledger"
 	"github.com/sunder-dev/sunder/cmd/internal/outdir"
 	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/harness/failpoint"
+	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 )
@@ -167,10 +167,10 @@ func Abandon(ctx context.Context, sys record.System, out string, cause error) er
 func (s *state) command() string {
 	line := "sunder search"
 	for _, arg := range s.Args {
-		line += " " + child.Quote(arg)
+		line += " " + foreign.Quote(arg)
 	}
 	if s.Base != nil {
-		line += " " + child.Quote("--base="+s.Base.Name)
+		line += " " + foreign.Quote("--base="+s.Base.Name)
 	}
 	if s.Shards > 0 {
 		line += fmt.Sprintf(" --shard=%d/%d", s.Shard, s.Shards)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/runflag"
+	"github.com/sunder-dev/sunder/harness/foreign"
 )
 
 // command is the command line that repeats this test in any version of sunder: it spells out the randomized settings.
@@ -28,7 +29,7 @@ func (s *Spec) CommandLine(command string, skip ...string) string {
 			word := "--" + flag.Name
 			switch {
 			case flag.Value.Type() != "bool":
-				word += " " + child.Quote(FlagValue(flag))
+				word += " " + foreign.Quote(FlagValue(flag))
 			case FlagValue(flag) != "true":
 				word += "=false"
 			}
