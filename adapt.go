@@ -9,7 +9,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/workload"
 )
 
-// AdaptiveMinRate replaces [TidesMinRate] for a [target.Adaptive] target, whose load may be very light.
+// AdaptiveMinRate replaces [variableLoadMinRate] for a [target.Adaptive] target, whose load may be very light.
 const AdaptiveMinRate = 1
 
 // prepareLongFaults records that a test may have long faults, and lets its workloads read often enough to see a write

@@ -51,8 +51,9 @@ const (
 	FixedClientsPerNode = 2
 )
 
-// TidesMinRate is the minimum number of successful calls per second under a variable load ([workloads.Tides]).
-const TidesMinRate = 20
+// variableLoadMinRate is the minimum number of successful calls per second under a variable load
+// ([workloads.RandomLoad]).
+const variableLoadMinRate = 20
 
 // NoFaults returns a value for a test's Lanes (its fault streams) that injects no faults. Nil would select the default
 // faults.
@@ -104,7 +105,7 @@ func setSizeAndLoad(t *harness.Test) error {
 	}
 	set(&t.Nodes, DefaultNodes)
 
-	variableLoad := t.Clients == 0 && t.Tide == nil && t.Rate == 0 // as in the command line's default profile
+	variableLoad := t.Clients == 0 && t.Load == nil && t.Rate == 0 // as in the command line's default profile
 	if t.Clients == 0 {
 		t.Clients = DefaultClients
 		if c, ok := t.Target.(target.ClientLimiter); ok && c.MostClients() > 0 {
@@ -112,7 +113,7 @@ func setSizeAndLoad(t *harness.Test) error {
 		}
 	}
 	if variableLoad {
-		t.Tide = workloads.Tides(t.Seed, t.Clients)
+		t.Load = workloads.RandomLoad(t.Seed, t.Clients)
 		t.Roam = true
 		t.Canaries = true
 	}
@@ -215,18 +216,18 @@ func localFleet(dir string, offered []capability.Name) *local.Fleet {
 	return f
 }
 
-// MinRate returns the default of a test's MinRate. variableLoad says that its load is [workloads.Tides].
+// MinRate returns the default of a test's MinRate. variableLoad says that its load is [workloads.RandomLoad].
 func MinRate(t *harness.Test, variableLoad bool) float64 {
 	least := float64(liveness.DefaultMinRate)
 	if variableLoad {
-		least = TidesMinRate
+		least = variableLoadMinRate
 	}
 	if all := t.AllWorkloads(); len(all) > 0 { // the first workload has the most clients
 		if p, ok := all[0].Workload.(workload.MinRateReporter); ok {
 			least = p.LeastRate()
 		}
 	}
-	if t.Tide != nil && target.Adapts(t.Target) {
+	if t.Load != nil && target.Adapts(t.Target) {
 		least = min(least, AdaptiveMinRate)
 	}
 	if t.Rate > 0 {

@@ -38,11 +38,11 @@ func TestRequire(t *testing.T) {
 		Summary struct{ Story story.Story }
 	}
 	require.NoError(t, json.Unmarshal(text, &results))
-	told := results.Summary.Story
-	require.NotEmpty(t, told.Headline)
-	require.Equal(t, "invalid: "+told.Headline, strings.Split(r.failure, "\n")[0])
-	require.NotEmpty(t, told.Facts)
-	for _, fact := range told.Facts {
+	explained := results.Summary.Story
+	require.NotEmpty(t, explained.Headline)
+	require.Equal(t, "invalid: "+explained.Headline, strings.Split(r.failure, "\n")[0])
+	require.NotEmpty(t, explained.Facts)
+	for _, fact := range explained.Facts {
 		require.Contains(t, r.failure, "\n    "+fact.Text+"\n")
 	}
 	require.Contains(t, r.failure, dir)

@@ -156,7 +156,7 @@ func TestEachRepeatNeedsThePrecondition(t *testing.T) {
 		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})
 		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
 		for at := range 2 {
-			checktest.AddNote(t, h, at, history.Observer, history.FTold, "n1", history.Told{What: history.ToldInstalledSnapshot})
+			checktest.AddNote(t, h, at, history.Observer, history.FStep, "n1", history.Step{What: history.StepInstalledSnapshot})
 		}
 		for _, node := range []string{"n1", second} {
 			checktest.AddNote(t, h, 5, history.Observer, history.FAlarm, node, history.Alarm{What: "panic", Line: "panic: oh"})

@@ -68,7 +68,7 @@ func (s *livePrefix) due(now time.Duration) *history.History {
 }
 
 // judged delays the next check, so that checking takes about a twentieth of the time at most.
-func (s *livePrefix) judged(now, took time.Duration) { s.idle = now + 20*took }
+func (s *livePrefix) judged(now, elapsed time.Duration) { s.idle = now + 20*elapsed }
 
 type liveChecker struct {
 	name    string
@@ -206,7 +206,7 @@ func (l *liveStream) judge(o checking.Options) (findings []history.Finding) {
 	calls, judged := l.grown()
 	parts := map[checking.LivePart]*history.History{checking.LiveCalls: calls, checking.LiveNotes: l.notes.due(l.now),
 		checking.LiveWhole: l.whole.due(l.now)}
-	took := make(map[checking.LivePart]time.Duration)
+	durations := make(map[checking.LivePart]time.Duration)
 	for i := range l.checkers {
 		c := &l.checkers[i]
 		if c.found {
@@ -217,17 +217,17 @@ func (l *liveStream) judge(o checking.Options) (findings []history.Finding) {
 			continue
 		}
 		r := o.Judge(context.Background(), c.name, c.checker, h)
-		took[c.entry.Live] += r.Took
+		durations[c.entry.Live] += r.Elapsed
 		c.found = r.Verdict == checking.Invalid
 		if c.found {
 			findings = append(findings, history.Finding{Checker: c.name, Why: r.Why, At: r.Complete(h)})
 		}
 	}
 	if parts[checking.LiveNotes] != nil {
-		l.notes.judged(l.now, took[checking.LiveNotes])
+		l.notes.judged(l.now, durations[checking.LiveNotes])
 	}
 	if parts[checking.LiveWhole] != nil {
-		l.whole.judged(l.now, took[checking.LiveWhole])
+		l.whole.judged(l.now, durations[checking.LiveWhole])
 	}
 	for _, k := range judged {
 		k.judged = len(k.events)

@@ -45,8 +45,8 @@ func judgePlantedBug(t history.Test, results []checking.Result) checking.Result 
 	case len(unrelated) > 0:
 		why += fmt.Sprintf(": it cannot cause the violation that %s found, which is another bug or a false alarm",
 			prose.List(unrelated))
-	case t.Hunt != "":
-		why += ": this run is made to find it: " + t.Hunt
+	case t.ReproduceWith != "":
+		why += ": this run is made to find it: " + t.ReproduceWith
 	}
 	return checking.Result{Checker: plantedResult, Verdict: checking.Unknown, Reason: checking.BugMissed, Why: why}
 }

@@ -54,7 +54,7 @@ func TestRunAddsItsOwnResults(t *testing.T) {
 
 	for _, found := range []bool{false, true} {
 		h := &history.History{}
-		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Bug: "two-votes", Hunt: "sunder run --bug two-votes"})
+		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Bug: "two-votes", ReproduceWith: "sunder run --bug two-votes"})
 		checktest.AddNote(t, h, 1, history.Observer, history.FClaim, "n1", history.Claim{Term: 1, Source: "log"})
 		if found {
 			checktest.AddNote(t, h, 1, history.Observer, history.FClaim, "n2", history.Claim{Term: 1, Source: "log"})

@@ -187,7 +187,7 @@ func inTurn(moves ...fault.Move) *plan {
 	p := &plan{moves: moves, after: map[int]func(fault.View) bool{}}
 	for i := range moves {
 		p.after[i] = func(v fault.View) bool {
-			return !slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing })
+			return !slices.ContainsFunc(v.Active, func(f fault.Active) bool { return f.Changing })
 		}
 	}
 	return p

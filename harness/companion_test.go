@@ -77,7 +77,7 @@ func (b withCompanions) Companions(*harness.Test) (all []workload.Companion) {
 	return all
 }
 
-func (withCompanions) Heed(line []byte, at func(int64) time.Duration) (string, json.RawMessage, bool) {
+func (withCompanions) ParseOutput(line []byte, at func(int64) time.Duration) (string, json.RawMessage, bool) {
 	process, ok := strings.CutPrefix(string(line), "lost ")
 	note := fmt.Sprintf(`{"process":%s,"lock":"k","token":1,"at_ns":%d}`, process, max(0, at(node.Monotonic())-time.Hour))
 	return history.FLost, json.RawMessage(note), ok
@@ -104,15 +104,15 @@ func TestCompanions(t *testing.T) {
 		for op := range h.Ops() {
 			require.Contains(t, []string{"c1", "c2"}, op.Call.Node)
 		}
-		aimed := map[string]bool{}
+		selected := map[string]bool{}
 		for _, f := range notes.Faults {
 			require.True(t, f.Confirmed, f.Err)
 			if f.F == "pause" {
-				aimed[f.Took.Down[0]] = true
+				selected[f.Impact.Down[0]] = true
 			}
 		}
-		require.Subset(t, []string{"c1", "c2"}, keys(aimed))
-		require.NotEmpty(t, aimed)
+		require.Subset(t, []string{"c1", "c2"}, keys(selected))
+		require.NotEmpty(t, selected)
 		require.Empty(t, notes.Exits)
 	})
 }

@@ -80,7 +80,7 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started tim
 		about.Unchecked = append(slices.Clip(about.Unchecked), "Raft's rules on disk, because this fleet cannot read disks")
 	}
 	if teller, ok := t.Target.(target.StepParser); ok {
-		about.Tells = teller.Tells()
+		about.StepKinds = teller.StepKinds()
 	}
 	if d, ok := t.Target.(target.DirectCaller); ok {
 		about.DirectCalls = d.DirectCalls()

@@ -87,7 +87,7 @@ func delays(from, to string) *fault.Fault {
 func TestDirectorViews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
-		one := func(v fault.View) bool { return len(v.Standing) == 1 && !v.Standing[0].Changing }
+		one := func(v fault.View) bool { return len(v.Active) == 1 && !v.Active[0].Changing }
 		p := &plan{
 			moves: []fault.Move{
 				{Start: kills("n1"), Wait: time.Hour},                               // called again once the fault is in force
@@ -103,20 +103,20 @@ func TestDirectorViews(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, p.views, 6)
 		first := p.views[0]
-		require.Empty(t, first.Standing)
+		require.Empty(t, first.Active)
 		require.Contains(t, first.Can, capability.NodeKill)
 		require.Equal(t, []string{"n1"}, first.Leaders)
 		require.Equal(t, test.Seed, first.Seed)
 		require.InDelta(t, test.TimeLimit.Seconds(), (first.Elapsed + first.Left).Seconds(), 2.1)
-		require.Len(t, p.views[1].Standing, 1)
-		require.Equal(t, "n1", p.views[1].Standing[0].Fault.Nodes[0])
-		require.False(t, p.views[1].Standing[0].Changing)
-		require.Positive(t, p.views[1].Standing[0].Since)
-		require.Len(t, p.views[2].Standing, 2, "the first is healed once the second is in force")
-		require.True(t, p.views[2].Standing[0].Changing)
-		require.True(t, p.views[2].Standing[1].Changing)
-		require.Len(t, p.views[4].Standing, 1)
-		require.Empty(t, p.views[5].Standing)
+		require.Len(t, p.views[1].Active, 1)
+		require.Equal(t, "n1", p.views[1].Active[0].Fault.Nodes[0])
+		require.False(t, p.views[1].Active[0].Changing)
+		require.Positive(t, p.views[1].Active[0].Since)
+		require.Len(t, p.views[2].Active, 2, "the first is healed once the second is in force")
+		require.True(t, p.views[2].Active[0].Changing)
+		require.True(t, p.views[2].Active[1].Changing)
+		require.Len(t, p.views[4].Active, 1)
+		require.Empty(t, p.views[5].Active)
 		faults := h.Notes().Faults
 		require.Len(t, faults, 2)
 		require.LessOrEqual(t, faults[1].InForce, faults[0].Healing)
@@ -151,7 +151,7 @@ func TestTheLastFaultIsHeldToo(t *testing.T) {
 type finishingPlan struct{ plan }
 
 func (p *finishingPlan) Finished(v fault.View) bool {
-	return v.Left == 0 && len(p.moves) == 0 && len(v.Standing) == 0
+	return v.Left == 0 && len(p.moves) == 0 && len(v.Active) == 0
 }
 
 func TestOnlyADirectorThatFinishesOutlastsTheTimeLimit(t *testing.T) {
@@ -218,7 +218,7 @@ func TestVariableLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "none")
 		test.Roam = true
-		test.Tide = func(elapsed time.Duration) workload.Load {
+		test.Load = func(elapsed time.Duration) workload.Load {
 			switch {
 			case elapsed < 10*time.Second:
 				return workload.Load{Rate: 1000, Clients: 10}
@@ -270,8 +270,8 @@ func TestVariableLoad(t *testing.T) {
 
 // ambushKind waits for two seconds. It then takes effect, except in n1.
 var ambushKind = fault.ActionKind{
-	Waits: true,
-	Takes: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
+	Waits:  true,
+	Impact: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
 	Do: func(ctx context.Context, in *fault.Injection, a fault.Action) error {
 		if !wait.Sleep(ctx, 2*time.Second) || a.Nodes[0] == "n1" {
 			return errors.New("nothing came")
@@ -302,12 +302,12 @@ func TestAFaultThatWaits(t *testing.T) {
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 
-		require.Empty(t, p.views[1].Standing, "it has missed")
-		require.Empty(t, p.views[3].Standing, "it was withdrawn")
+		require.Empty(t, p.views[1].Active, "it has missed")
+		require.Empty(t, p.views[3].Active, "it was withdrawn")
 		require.Equal(t, p.views[2].Elapsed, p.views[3].Elapsed, "at once")
 		faults := h.Notes().Faults
 		require.Len(t, faults, 1)
-		require.Equal(t, []string{"n3"}, faults[0].Took.Frozen)
+		require.Equal(t, []string{"n3"}, faults[0].Impact.Frozen)
 		require.True(t, faults[0].Confirmed)
 		require.InDelta(t, faults[0].InForce, faults[0].Began, float64(time.Millisecond))
 	})
@@ -333,7 +333,7 @@ func TestALateWithdrawal(t *testing.T) {
 		h, _, err := run(t, t.Context(), test)
 		require.NoError(t, err)
 
-		require.True(t, p.views[1].Standing[0].Changing, "the director saw it waiting")
+		require.True(t, p.views[1].Active[0].Changing, "the director saw it waiting")
 		faults := h.Notes().Faults
 		require.Len(t, faults, 1)
 		require.True(t, faults[0].Confirmed, faults[0].Err)
@@ -346,7 +346,7 @@ func TestAFaultThatEndsBeforeItsHeal(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "watch")
 			test.Lanes[0].Deeds["brief"] = fault.ActionKind{
-				Takes: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
+				Impact: func(a fault.Action) (history.Impact, error) { return history.Impact{Frozen: a.Nodes}, nil },
 				Do: func(_ context.Context, in *fault.Injection, a fault.Action) error {
 					time.AfterFunc(time.Second, in.Ended)
 					in.Saw("held", a.Nodes)

@@ -65,7 +65,7 @@ func TestFaultsAreChecked(t *testing.T) {
 // A fault survives a JSON round trip.
 func TestFaultJSONRoundTrip(t *testing.T) {
 	f := fault.Fault{
-		Family: "loss", Shape: "half", Aim: "leader", Nodes: []string{"n1"},
+		Family: "loss", Variant: "half", Selector: "leader", Nodes: []string{"n1"},
 		Deeds: []fault.Action{{Kind: "lose", Links: []node.Link{{From: "n1", To: "n2"}}, With: json.RawMessage(`{"share":0.5}`)}},
 	}
 	text, err := json.Marshal(f)

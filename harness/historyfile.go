@@ -53,8 +53,8 @@ func (h *historyFile) Write(line []byte) (int, error) {
 
 func (h *historyFile) Close() error { return h.file.Close() }
 
-// tellJudge passes on an event that was written.
-func (h *historyFile) tellJudge(e history.Event) {
+// notifyJudge passes on an event that was written.
+func (h *historyFile) notifyJudge(e history.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.revised {

@@ -107,7 +107,7 @@ func TestPanicInAnActionEndsTheRun(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		test := newTest(t, fake, "none")
 		test.Deeds = fault.ActionKinds{"crash": {
-			About: "crash", Takes: func(fault.Action) (history.Impact, error) { return history.Impact{}, nil },
+			About: "crash", Impact: func(fault.Action) (history.Impact, error) { return history.Impact{}, nil },
 			Do: func(ctx context.Context, in *fault.Injection, d fault.Action) error {
 				return in.Hold(ctx, node.State{
 					Name: "crashed", Enter: func(context.Context, node.Node) error { panic("it was not meant to be") },

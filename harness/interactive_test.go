@@ -21,16 +21,16 @@ func startInteractive(
 	t *testing.T, fake *harnesstest.Fake, somebody func(h *harness.Interactive),
 ) (*history.History, map[string]checking.Result, error) {
 	test := newTest(t, fake, "none")
-	test.Hands = harness.NewInteractive()
+	test.Interactive = harness.NewInteractive()
 	go func() {
-		<-test.Hands.Ready()
-		somebody(test.Hands)
+		<-test.Interactive.Ready()
+		somebody(test.Interactive)
 	}()
 	return run(t, t.Context(), test)
 }
 
-func pick(t *testing.T, what, aim string) fault.Stream {
-	stream, err := nemesis.Default().Pick(what, aim)
+func pick(t *testing.T, what, selector string) fault.Stream {
+	stream, err := nemesis.Default().Pick(what, selector)
 	require.NoError(t, err)
 	return stream
 }
@@ -52,17 +52,17 @@ func TestManualFaults(t *testing.T) {
 			require.True(t, fake.Cut(node.Link{From: "n4", To: "n5"}))
 			v, err := h.View()
 			require.NoError(t, err)
-			require.Len(t, v.Standing, 3)
+			require.Len(t, v.Active, 3)
 			require.NotContains(t, v.Up, "n3")
 			time.Sleep(3 * time.Second)
 			v, err = h.View()
 			require.NoError(t, err)
-			require.Len(t, v.Standing, 2, "one was to be healed by itself")
+			require.Len(t, v.Active, 2, "one was to be healed by itself")
 			_, err = h.Heal(killed.ID, asked.ID)
 			require.EqualError(t, err, "fault 1 is not active")
 			v, err = h.View()
 			require.NoError(t, err)
-			require.Len(t, v.Standing, 1)
+			require.Len(t, v.Active, 1)
 			healed, err := h.Heal()
 			require.NoError(t, err)
 			require.Len(t, healed, 1)

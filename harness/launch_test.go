@@ -139,10 +139,10 @@ func TestFaultsAtARole(t *testing.T) {
 			require.True(t, f.Confirmed, f.Err)
 			seen[f.F] = true
 			if f.F == "kill" {
-				require.Len(t, f.Took.Down, 2)
-				require.Subset(t, []string{"store-1", "store-2", "store-3"}, f.Took.Down)
+				require.Len(t, f.Impact.Down, 2)
+				require.Subset(t, []string{"store-1", "store-2", "store-3"}, f.Impact.Down)
 			} else {
-				require.Len(t, f.Took.Cut, 2*(4+3), "the leader is cut off from members and from the role")
+				require.Len(t, f.Impact.Cut, 2*(4+3), "the leader is cut off from members and from the role")
 			}
 		}
 		require.Len(t, seen, 2)

@@ -88,8 +88,8 @@ func (p *loadPhase) injectFaults(loading, whole context.Context) error {
 	env.Probe = func(members []string, undisturbed func() bool) { p.probe(loading, members, undisturbed) }
 
 	running := env.Start(ctx, whole, t.Lanes, t.Schedule, t.rounds(), t.Deeds)
-	if t.Hands != nil {
-		running.Serve(ctx, t.Hands.driver)
+	if t.Interactive != nil {
+		running.Serve(ctx, t.Interactive.driver)
 	}
 
 	var limits sync.WaitGroup

@@ -129,10 +129,10 @@ func TestATriggeredBugIsRecordedAndChangesNoVerdict(t *testing.T) {
 		test.Fleet = triggers{fake}
 		h, results, err := run(t, t.Context(), test)
 		require.NoError(t, err)
-		told := h.Notes().Told
-		require.Len(t, told, 1)
-		require.Equal(t, "n2", told[0].Node)
-		require.Equal(t, history.Told{What: history.ToldBugTriggered, Bug: "forget"}, told[0].What)
+		steps := h.Notes().LoggedSteps
+		require.Len(t, steps, 1)
+		require.Equal(t, "n2", steps[0].Node)
+		require.Equal(t, history.Step{What: history.StepBugTriggered, Bug: "forget"}, steps[0].What)
 		for _, r := range results {
 			require.Equal(t, checking.Valid, r.Verdict, r.Why)
 		}

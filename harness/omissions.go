@@ -12,7 +12,7 @@ import (
 
 // plannedFailovers returns the failovers of a test whose only source of faults guarantees them.
 func (t *Test) plannedFailovers() []history.PlannedFailover {
-	oneStream := len(t.Lanes) == 1 && t.Schedule == nil && t.Hands == nil
+	oneStream := len(t.Lanes) == 1 && t.Schedule == nil && t.Interactive == nil
 	if !oneStream || !t.Lanes[0].Failovers {
 		return nil
 	}

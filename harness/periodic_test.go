@@ -98,8 +98,8 @@ func TestMajoritiesChange(t *testing.T) {
 		for i, f := range faults[1:] {
 			won := 0
 			for _, n := range nodes {
-				if faults[i].Takes.CutOff(n, nodes) {
-					require.False(t, f.Takes.CutOff(n, nodes), "%s after fault %d", n, i)
+				if faults[i].DeclaredImpact.CutOff(n, nodes) {
+					require.False(t, f.DeclaredImpact.CutOff(n, nodes), "%s after fault %d", n, i)
 					won++
 				}
 			}
@@ -125,7 +125,7 @@ func TestTheFirstFaultWaitsForALoad(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), spec)
 			test.TimeLimit, test.MinRate = 20*time.Second, 20
-			test.Tide = func(elapsed time.Duration) workload.Load {
+			test.Load = func(elapsed time.Duration) workload.Load {
 				if elapsed < 3*time.Second {
 					return workload.Load{Rate: 2, Clients: 1}
 				}
@@ -143,7 +143,7 @@ func TestStreamsThatWaitForAWriteTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		test := newTest(t, harnesstest.New(harnesstest.Mistakes{}), "kill@n1=1s/500ms+pause@n2=1s/500ms")
 		test.TimeLimit = 20 * time.Second
-		test.Tide = func(elapsed time.Duration) workload.Load {
+		test.Load = func(elapsed time.Duration) workload.Load {
 			if elapsed < 6*time.Second {
 				return workload.Load{Rate: 0.001, Clients: 1}
 			}

@@ -59,7 +59,7 @@ func (p *loadPhase) probe(ctx context.Context, members []string, undisturbed fun
 	}
 
 	endsLoad := failed && len(members) == size
-	result.Took = time.Since(began)
+	result.Elapsed = time.Since(began)
 	result.EndedLoad = endsLoad && time.Since(env.Ledger.Began) < t.TimeLimit
 	env.Record.Note(history.FProbe, observe.Encode(result))
 

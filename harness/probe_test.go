@@ -184,7 +184,7 @@ func TestAMajorityThatNeedsTheMinority(t *testing.T) {
 		director := &plan{
 			moves: []fault.Move{{Wait: 3 * time.Second}, {Start: kills("n5"), Wait: time.Hour}, {Probe: node.Names(4)}},
 			after: map[int]func(fault.View) bool{2: func(v fault.View) bool {
-				killed.Store(!v.Standing[0].Changing)
+				killed.Store(!v.Active[0].Changing)
 				return killed.Load()
 			}},
 		}
@@ -221,8 +221,8 @@ func TestAMemberThatAwaitsItsRemovalIsNotProbed(t *testing.T) {
 		}
 		for move, faults := range []int{0, 1, 2, 1, 0} {
 			director.after[move] = func(v fault.View) bool {
-				changing := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing })
-				return len(v.Standing) == faults && !changing
+				changing := slices.ContainsFunc(v.Active, func(f fault.Active) bool { return f.Changing })
+				return len(v.Active) == faults && !changing
 			}
 		}
 		_, r := runWedging(t, wedging{}, "none", func(o *testOptions) {

@@ -25,8 +25,8 @@ func TestReplace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, fake := launched(t, harnesstest.Mistakes{})
 		defer c.Close()
-		var said [][]string
-		c.OnMembers = func(nodes []string) { said = append(said, nodes) }
+		var reported [][]string
+		c.OnMembers = func(nodes []string) { reported = append(reported, nodes) }
 		in := c.NewInjection()
 		require.NoError(t, in.Replace(t.Context(), "n2"))
 		evidence, err := in.Evidence()
@@ -35,7 +35,7 @@ func TestReplace(t *testing.T) {
 		require.Equal(t, []string{"n1", "n3", "n4", "n5"}, c.Members())
 		require.NoError(t, in.Heal(t.Context()))
 		require.Equal(t, node.Names(5), c.Members())
-		require.Equal(t, [][]string{{"n1", "n3", "n4", "n5"}, node.Names(5)}, said)
+		require.Equal(t, [][]string{{"n1", "n3", "n4", "n5"}, node.Names(5)}, reported)
 		require.Len(t, fake.Launched(), 1)
 		require.Equal(t, "n2", fake.Launched()[0].Name)
 		require.Equal(t, []string{"joins"}, fake.Launched()[0].Command)

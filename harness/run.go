@@ -116,9 +116,9 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 
 	log := history.NewLog(file, func() time.Duration { return time.Since(r.started) })
 	if t.Judge != nil {
-		log.Tell(file.tellJudge)
+		log.Subscribe(file.notifyJudge)
 	}
-	log.Tell(r.memory.count)
+	log.Subscribe(r.memory.count)
 	r.record = observe.Recorder{Log: log}
 	r.status = &runStatus{test: t, record: r.record}
 
@@ -126,7 +126,7 @@ func newRunner(t *Test, file *historyFile, guard *panics.Guard) *runner {
 	r.observer = observe.NewObserver(t.Target, r.record, r.events, guard)
 	r.comparer = observe.NewComparer(r.cluster, r.record)
 	r.clients = clients.NewPool(clients.Config{
-		Workloads: t.fittedWorkloads(), Companions: t.companionsOf, Clients: t.Clients, Rate: t.Rate, Load: t.Tide,
+		Workloads: t.fittedWorkloads(), Companions: t.companionsOf, Clients: t.Clients, Rate: t.Rate, Load: t.Load,
 		Roam: t.Roam, Canaries: t.Canaries, Waiters: t.Canaries && t.majorityServes(),
 		TimeLimit: t.TimeLimit, OpTimeout: t.OpTimeout, Seed: t.Seed,
 		Cluster: r.cluster, Record: r.record, Events: r.events, Leader: r.observer.Leader, Guard: guard,
@@ -241,7 +241,7 @@ func (r *runner) output(name string) io.Writer {
 	}
 	return &nodelog.Tap{Writer: r.logs[name], OnLine: func(line []byte) {
 		defer r.guard.Catch("the log parser of " + name)
-		if f, note, ok := workload.Heed(line, at); ok {
+		if f, note, ok := workload.ParseOutput(line, at); ok {
 			r.record.Observed(name, f, note)
 		}
 	}}

@@ -48,7 +48,7 @@ func TestAScheduleIsReplayed(t *testing.T) {
 			for i, f := range first.Faults {
 				again := second.Faults[i]
 				require.Equal(t, f.Fault, again.Fault)
-				require.Equal(t, f.Lane, again.Lane)
+				require.Equal(t, f.Stream, again.Stream)
 				require.InDelta(t, time.Duration(f.At).Seconds(), time.Duration(again.At).Seconds(), tolerance.Seconds())
 				require.InDelta(t, time.Duration(f.For).Seconds(), time.Duration(again.For).Seconds(), tolerance.Seconds())
 			}
@@ -75,16 +75,16 @@ faults:
 		require.Len(t, faults, 4)
 		load, _ := h.Notes().Phase(history.PhaseLoad)
 		claims := h.Notes().Claims
-		elected := claims[slices.IndexFunc(claims, func(c history.Said[history.Claim]) bool { return c.What.Term == 2 })]
+		elected := claims[slices.IndexFunc(claims, func(c history.Observed[history.Claim]) bool { return c.What.Term == 2 })]
 		require.Equal(t, "partition:isolate", faults[0].F)
-		require.Equal(t, "n1", faults[0].Took.Cut[0].From)
+		require.Equal(t, "n1", faults[0].Impact.Cut[0].From)
 		require.InDelta(t, 5, (faults[0].Began - load.From).Seconds(), 0.01)
 		require.Equal(t, "kill", faults[1].F)
-		require.Equal(t, []string{elected.Node}, faults[1].Took.Down)
+		require.Equal(t, []string{elected.Node}, faults[1].Impact.Down)
 		require.InDelta(t, elected.At.Seconds(), faults[1].Began.Seconds(), 0.2)
-		require.Equal(t, []string{"n4", "n5"}, faults[2].Took.Down)
+		require.Equal(t, []string{"n4", "n5"}, faults[2].Impact.Down)
 		require.InDelta(t, 0.1, (faults[2].Began - faults[1].InForce).Seconds(), 0.01)
-		require.Equal(t, []string{"n3", "n2"}, faults[3].Took.Down)
+		require.Equal(t, []string{"n3", "n2"}, faults[3].Impact.Down)
 		require.InDelta(t, 2, (faults[3].Healing - faults[3].InForce).Seconds(), 0.01)
 	})
 }
@@ -160,11 +160,11 @@ faults:
 		require.NoError(t, err)
 		faults := h.Notes().Faults
 		require.Len(t, faults, 4, "a third round does not fit")
-		require.Equal(t, []string{"n1"}, faults[0].Took.Down)
-		require.Equal(t, []string{"n4"}, faults[1].Took.Down)
-		claims := slices.DeleteFunc(slices.Clone(h.Notes().Claims), func(c history.Said[history.Claim]) bool { return c.At > faults[2].Began })
-		require.Equal(t, []string{claims[len(claims)-1].Node}, faults[2].Took.Down)
-		require.NotEqual(t, faults[0].Took.Down, faults[2].Took.Down)
+		require.Equal(t, []string{"n1"}, faults[0].Impact.Down)
+		require.Equal(t, []string{"n4"}, faults[1].Impact.Down)
+		claims := slices.DeleteFunc(slices.Clone(h.Notes().Claims), func(c history.Observed[history.Claim]) bool { return c.At > faults[2].Began })
+		require.Equal(t, []string{claims[len(claims)-1].Node}, faults[2].Impact.Down)
+		require.NotEqual(t, faults[0].Impact.Down, faults[2].Impact.Down)
 
 		s.Every, s.Faults[0].Leader = fault.Duration(time.Second), "n9"
 		require.ErrorContains(t, test.Validate(), `must end within "every"`)
@@ -202,13 +202,13 @@ schedule:
 `)
 	require.Equal(t, checking.Valid, progress.Verdict, progress.Why)
 	require.Len(t, faults, 6)
-	require.Equal(t, []string{"n1"}, faults[0].Took.Down, "it leads at first")
+	require.Equal(t, []string{"n1"}, faults[0].Impact.Down, "it leads at first")
 	for round := range slices.Chunk(faults, 3) {
 		for i, f := range round {
 			require.True(t, f.Confirmed, f.Err)
 			require.Equal(t, i+1, f.Step)
 		}
-		require.NotEqual(t, round[0].Took.Down, round[1].Took.Down, "the second step hits the new leader")
+		require.NotEqual(t, round[0].Impact.Down, round[1].Impact.Down, "the second step hits the new leader")
 		require.Equal(t, 700*time.Millisecond, round[2].Began-round[1].Began, "the clock is simulated")
 	}
 }

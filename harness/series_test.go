@@ -24,7 +24,7 @@ func TestASeriesOfFailoversOutlastsTheTimeLimit(t *testing.T) {
 		for i, s := range liveness.FailoverSamples(h) {
 			families = append(families, s.Fault)
 			require.NotContains(t, []string{"", s.Leader}, s.Successor)
-			require.Less(t, s.From+s.Took, h.Notes().Faults[i].Healing)
+			require.Less(t, s.From+s.Elapsed, h.Notes().Faults[i].Healing)
 		}
 		require.Equal(t, slices.Repeat([]string{"kill", "pause", "partition", "restart"}, 2), families)
 	})

@@ -38,11 +38,11 @@ func TestFailFast(t *testing.T) {
 			for _, f := range notes.Faults {
 				require.NotEqual(t, history.Never, f.Healed)
 			}
-			if took := time.Since(start); fast {
-				require.Less(t, took, test.TimeLimit/2)
+			if elapsed := time.Since(start); fast {
+				require.Less(t, elapsed, test.TimeLimit/2)
 				require.Contains(t, results["progress"].Why, "ended the run at its first violation")
 			} else {
-				require.Greater(t, took, test.TimeLimit)
+				require.Greater(t, elapsed, test.TimeLimit)
 			}
 		})
 	}

@@ -25,11 +25,12 @@ type Test struct {
 	// rest. Each is judged by its own checkers, so they must use different keys. At most one may be [CompanionStarter].
 	Workloads []workload.Named
 
-	// Lanes, Schedule and Hands are the fault streams. Each is optional. Deeds are the actions that Schedule may name.
-	Lanes    []fault.Stream
-	Schedule *fault.Schedule
-	Deeds    fault.ActionKinds
-	Hands    *Interactive
+	// Lanes, Schedule and Interactive are the fault streams. Each is optional. Deeds are the actions that Schedule may
+	// name.
+	Lanes       []fault.Stream
+	Schedule    *fault.Schedule
+	Deeds       fault.ActionKinds
+	Interactive *Interactive
 
 	// RequiredVersion, if set, ends the run with an error if the launched members of a [target.VersionReporter] report
 	// another release.
@@ -43,12 +44,12 @@ type Test struct {
 	Clients int
 	// Rate limits the calls per second of all clients together. 0 means no limit.
 	Rate float64
-	// Tide varies the load during the run. If it is nil, all clients call at Rate.
-	Tide workload.VariableLoad
+	// Load varies the load during the run. If it is nil, all clients call at Rate.
+	Load workload.VariableLoad
 	// Roam lets some clients follow the leader, and some switch between nodes. Otherwise each stays with one node.
 	Roam bool
 	// Canaries adds a client at each node that keeps reading while the others wait for answers, if the workload is a
-	// [workload.CanaryReader]. Rate and Tide do not apply to these clients.
+	// [workload.CanaryReader]. Rate and Load do not apply to these clients.
 	Canaries bool
 	// MinRate is how many calls per second must succeed, while a quorum is reachable, for the run to be valid. If it is
 	// 0, the checkers choose.
@@ -117,9 +118,9 @@ type LiveChecker interface {
 type CompanionStarter interface {
 	// Companions returns the companions for a test. It must be pure.
 	Companions(t *Test) []workload.Companion
-	// Heed parses a line of a companion's output into a note for the history. The function at converts a time of
+	// ParseOutput parses a line of a companion's output into a note for the history. The function at converts a time of
 	// [node.Monotonic] to a time of the run.
-	Heed(line []byte, at func(monotonic int64) time.Duration) (f string, note json.RawMessage, ok bool)
+	ParseOutput(line []byte, at func(monotonic int64) time.Duration) (f string, note json.RawMessage, ok bool)
 }
 
 // AllWorkloads returns the test's Workloads, or else its one Workload, if it has any.

@@ -85,7 +85,7 @@ var faultTriggers = []string{
 
 // avoid has the workloads avoid a trigger, and reports whether they or the fault streams do.
 func (t *Test) avoid(trigger string) (avoided bool) {
-	onlyStreams := len(t.Lanes) > 0 && t.Schedule == nil && t.Hands == nil
+	onlyStreams := len(t.Lanes) > 0 && t.Schedule == nil && t.Interactive == nil
 	switch {
 	case slices.Contains(faultTriggers, trigger): // named faults are injected as they are
 		return onlyStreams && !slices.ContainsFunc(t.Lanes, func(l fault.Stream) bool { return l.Direct == nil })

@@ -13,13 +13,13 @@ import (
 )
 
 // versions returns the version that each node reports.
-func versions(t *testing.T, c *cluster.Cluster, fake *harnesstest.Fake) (said []string) {
+func versions(t *testing.T, c *cluster.Cluster, fake *harnesstest.Fake) (reported []string) {
 	for _, n := range c.Nodes() {
 		v, err := fake.VersionOf(t.Context(), c.Node(n))
 		require.NoError(t, err)
-		said = append(said, v)
+		reported = append(reported, v)
 	}
-	return said
+	return reported
 }
 
 // Nodes run the other version during the fault, and revert when the last such fault is healed.

@@ -82,7 +82,7 @@ func runWaiters(t *testing.T, delay time.Duration, director fault.Director) (*hi
 	return h, results["wakeup"]
 }
 
-func TestStandingWaitersFindAMemberThatDoesNotNotify(t *testing.T) {
+func TestWaitersFindAMemberThatDoesNotNotify(t *testing.T) {
 	for name, tt := range map[string]struct {
 		delay time.Duration
 		want  checking.Verdict
@@ -116,9 +116,9 @@ func TestAProbeWakesWaitsThatOutlastedAFault(t *testing.T) {
 		delayed, probe := h.Notes().Faults[0], h.Notes().Probes[0]
 		var woken []string
 		for c := range h.Calls() {
-			var said history.Woken
-			local := c.F() == "await" && json.Unmarshal(c.Answer().Text(), &said) == nil && said.Local
-			if local && said.Woken && c.Begin() <= delayed.Began && delayed.Healed <= c.End() && c.End() <= probe.At {
+			var reported history.Woken
+			local := c.F() == "await" && json.Unmarshal(c.Answer().Text(), &reported) == nil && reported.Local
+			if local && reported.Woken && c.Begin() <= delayed.Began && delayed.Healed <= c.End() && c.End() <= probe.At {
 				woken = append(woken, c.Node())
 			}
 		}

@@ -14,9 +14,9 @@ import (
 // acknowledged entries. No consensus protocol survives this on too many nodes (Ongaro's thesis 11.7.3: a server that
 // loses its disk must not rejoin under its old identity).
 var amnesia = nodeFamily("amnesia", Family{
-	About:  "kill nodes and restart them with empty disks, as the same members; expected to break safety",
-	Aims:   anyNodes,
-	Unsafe: true,
+	About:     "kill nodes and restart them with empty disks, as the same members; expected to break safety",
+	Selectors: anyNodes,
+	Unsafe:    true,
 	Deeds: fault.ActionKinds{"amnesia": nodeAction(fault.ActionKind{
 		About: "kill nodes and wipe their disks",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeWipe},

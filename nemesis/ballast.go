@@ -15,9 +15,9 @@ import (
 // largeState makes snapshots larger than the buffers of a connection. Their sender then depends on the receiver to read
 // them, as in any real deployment.
 var largeState = newFamily(Family{
-	About:    "store a few megabytes until the heal, so that snapshots are large",
-	Aims:     singleNode,
-	Explicit: true,
+	About:     "store a few megabytes until the heal, so that snapshots are large",
+	Selectors: singleNode,
+	Explicit:  true,
 	Deeds: fault.ActionKinds{"large-state": nodeAction(fault.ActionKind{
 		About:     "store a few megabytes through one member, and delete them again",
 		Asks:      []capability.Name{capability.LargeState},

@@ -22,10 +22,10 @@ var damages = []string{string(node.BitFlipped), string(node.PageZeroed), string(
 // backup. One that does not may have lost a vote or acknowledged entries, which few protocols can recover from
 // (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018).
 var bitrot = nodeFamily("bitrot", Family{
-	About:  "kill nodes and corrupt a stored file: flip a bit, zero a page, or truncate it; expected to break safety",
-	Shapes: damages,
-	Aims:   atMostMinority,
-	Unsafe: true,
+	About:     "kill nodes and corrupt a stored file: flip a bit, zero a page, or truncate it; expected to break safety",
+	Variants:  damages,
+	Selectors: atMostMinority,
+	Unsafe:    true,
 	Deeds: fault.ActionKinds{"damage-files": nodeAction(fault.ActionKind{
 		About: "kill nodes and corrupt one file of each",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeRot},
@@ -36,14 +36,14 @@ var bitrot = nodeFamily("bitrot", Family{
 		return history.Impact{Down: nodes, Disk: nodes}, nil
 	}, damageFiles)},
 }, func(r *rand.Rand, variant string) any {
-	return damageSettings{How: node.Damage(variant), Draw: uint64(r.Uint32())}
+	return damageSettings{How: node.Damage(variant), Seed: uint64(r.Uint32())}
 })
 
 func damageFiles(ctx context.Context, in *fault.Injection, nodes []string, s damageSettings) error {
 	var mu sync.Mutex
 	seen := make(map[string]string)
 	if err := in.Hold(ctx, rotten(func(n string, files node.Corruptible) error {
-		what, err := files.Damage(s.How, rand.New(rand.NewPCG(s.Draw, uint64(slices.Index(nodes, n)))))
+		what, err := files.Damage(s.How, rand.New(rand.NewPCG(s.Seed, uint64(slices.Index(nodes, n)))))
 		mu.Lock()
 		defer mu.Unlock()
 		seen[n] = what
@@ -57,8 +57,8 @@ func damageFiles(ctx context.Context, in *fault.Injection, nodes []string, s dam
 
 type damageSettings struct {
 	How node.Damage `json:"how"`
-	// Draw seeds the choice of the file and of the position in it.
-	Draw uint64 `json:"draw"`
+	// Seed seeds the choice of the file and of the position in it.
+	Seed uint64 `json:"draw"`
 }
 
 // findsDamage is how long a restarted server has to detect the damage and exit.

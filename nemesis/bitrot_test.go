@@ -28,7 +28,7 @@ func TestBitrot(t *testing.T) {
 			require.LessOrEqual(t, len(f.Nodes), 2)
 		}
 	}
-	_, err := bitrot.Deeds["damage-files"].Takes(fault.Action{Nodes: []string{"n1"}, With: []byte(`{"how":"fire"}`)})
+	_, err := bitrot.Deeds["damage-files"].Impact(fault.Action{Nodes: []string{"n1"}, With: []byte(`{"how":"fire"}`)})
 	require.ErrorContains(t, err, `unknown damage "fire"; choose from flip, zero, truncate`)
 }
 

@@ -24,10 +24,10 @@ var clientVariants = []string{asked, answered, bothWays}
 
 // cutClients cuts clients off from some nodes, while the nodes still reach each other.
 var cutClients = newFamily(Family{
-	About:  "cut clients off from nodes that still reach each other",
-	Shapes: clientVariants,
-	Aims:   atMostMinority,
-	Rare:   true,
+	About:     "cut clients off from nodes that still reach each other",
+	Variants:  clientVariants,
+	Selectors: atMostMinority,
+	Rare:      true,
 	Deeds: fault.ActionKinds{"strand": nodeAction(fault.ActionKind{
 		About: "cut clients off from nodes",
 		Needs: []capability.Name{capability.ClientCut},

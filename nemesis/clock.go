@@ -30,10 +30,10 @@ var clockVariants = []string{slowClock, fastClock, jumpedClock}
 // clockSkew skews clocks. Timeouts and leases use the monotonic clock, which can run fast or slow. Dates and
 // certificates use the wall clock, which can also jump.
 var clockSkew = newFamily(Family{
-	About:  "slow down, speed up or step the clocks of single nodes",
-	Shapes: clockVariants,
-	Aims:   anyNodes,
-	Rare:   true,
+	About:     "slow down, speed up or step the clocks of single nodes",
+	Variants:  clockVariants,
+	Selectors: anyNodes,
+	Rare:      true,
 	Deeds: fault.ActionKinds{"bend-clock": nodeAction(fault.ActionKind{
 		About: "change the rate or offset of clocks",
 		Needs: []capability.Name{capability.NodeClock},

@@ -20,7 +20,7 @@ func TestClocks(t *testing.T) {
 	for range 300 {
 		for _, variant := range clockVariants {
 			f := clockSkew.New(variant, selector.One).Next(r, v)
-			impact, err := clockSkew.Deeds["bend-clock"].Takes(f.Deeds[0])
+			impact, err := clockSkew.Deeds["bend-clock"].Impact(f.Deeds[0])
 			require.NoError(t, err)
 			require.Equal(t, f.Nodes, impact.Clock)
 			s, err := fault.Settings[clockSettings](f.Deeds[0])
@@ -56,7 +56,7 @@ func TestClocks(t *testing.T) {
 	require.Positive(t, jumps(capability.TimeOfDay))
 	require.Zero(t, jumps(), "members that do not look at the time of day would not notice")
 	for _, with := range []string{`{}`, `{"rate":0.01}`, `{"rate":100}`, `{"ahead":5}`} {
-		_, err := clockSkew.Deeds["bend-clock"].Takes(fault.Action{Kind: "bend-clock", Nodes: []string{"n1"}, With: []byte(with)})
+		_, err := clockSkew.Deeds["bend-clock"].Impact(fault.Action{Kind: "bend-clock", Nodes: []string{"n1"}, With: []byte(with)})
 		require.Error(t, err, with)
 	}
 }

@@ -41,9 +41,9 @@ func powerVariants(v fault.View) []string {
 // power kills nodes and drops their unsynced writes. A node that acknowledged a write or voted before syncing has
 // forgotten it after the restart.
 var power = newFamily(Family{
-	About:  "simulate a power failure: kill nodes and drop all or some of their unsynced writes",
-	Shapes: []string{lostVariant, tornVariant, midSyncVariant, metadataVariant, tornMetadataVariant},
-	Aims:   anyNodes,
+	About:     "simulate a power failure: kill nodes and drop all or some of their unsynced writes",
+	Variants:  []string{lostVariant, tornVariant, midSyncVariant, metadataVariant, tornMetadataVariant},
+	Selectors: anyNodes,
 	// The impact does not include the disk, which keeps everything that was synced.
 	Deeds: fault.ActionKinds{"lose-power": nodeAction(fault.ActionKind{
 		About: "kill nodes and drop their unsynced writes",
@@ -166,10 +166,10 @@ func randomPower(r *rand.Rand, v fault.View, variant string) (s powerSettings) {
 
 // slowDisk delays syncs. A correct server makes no progress that depends on a sync until the sync returns.
 var slowDisk = nodeFamily("slow-disk", Family{
-	About:  "delay each fsync, or block it until the fault is healed",
-	Shapes: []string{"slow", "stalled"},
-	Aims:   anyNodes,
-	Rare:   true,
+	About:     "delay each fsync, or block it until the fault is healed",
+	Variants:  []string{"slow", "stalled"},
+	Selectors: anyNodes,
+	Rare:      true,
 	Deeds: fault.ActionKinds{"slow-syncs": nodeAction(fault.ActionKind{
 		About: "delay each fsync",
 		Needs: []capability.Name{capability.NodeDisk},

@@ -29,10 +29,10 @@ var allDiskErrors = slices.Concat(diskErrorVariants, singleErrors)
 // that it could not write. To test that, a power failure follows, so the server restarts with only its synced data.
 // No kill follows a single error; see [failCall].
 var diskError = newFamily(Family{
-	About:  "fail disk calls before a power failure, or fail a single call and let the server run on",
-	Shapes: allDiskErrors,
-	Aims:   anyNodes,
-	Rare:   true,
+	About:     "fail disk calls before a power failure, or fail a single call and let the server run on",
+	Variants:  allDiskErrors,
+	Selectors: anyNodes,
+	Rare:      true,
 	Deeds: fault.ActionKinds{"fail-call": failCall, "fail-disk": nodeAction(fault.ActionKind{
 		About: "fail disk calls, then kill the nodes and drop their unsynced writes",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},

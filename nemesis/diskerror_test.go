@@ -22,16 +22,16 @@ import (
 func TestDiskErrors(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	v := fault.View{Nodes: node.Names(3), Up: node.Names(3)}
-	impact := diskError.Deeds["fail-disk"].Takes
+	impact := diskError.Deeds["fail-disk"].Impact
 	for range 100 {
 		for _, variant := range diskErrorVariants {
 			f := diskError.New(variant, selector.One).Next(r, v)
 			s, err := fault.Settings[diskErrorSettings](f.Deeds[0])
 			require.NoError(t, err)
 			require.EqualValues(t, variant, s.Error)
-			took, err := impact(f.Deeds[0])
+			declared, err := impact(f.Deeds[0])
 			require.NoError(t, err)
-			require.Equal(t, f.Nodes, took.Down)
+			require.Equal(t, f.Nodes, declared.Down)
 		}
 	}
 	for _, with := range []string{`{}`, `{"error":"smoke"}`, `{"error":"sync","for":"-1s"}`, `{"error":"sync","for":"1m"}`} {

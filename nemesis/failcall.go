@@ -31,7 +31,7 @@ var failCall = nodeAction(fault.ActionKind{
 		return history.Impact{}, fmt.Errorf("unknown single error %q; choose from %s",
 			s.Error, strings.Join(singleErrors, ", "))
 	}
-	if err := checkSpare(s.Spare); err != nil {
+	if err := checkSkipped(s.SkipBusiest); err != nil {
 		return history.Impact{}, err
 	}
 	return history.Impact{Disk: nodes, Erring: nodes, Full: ifFull(s.Error, nodes)}, exactlyOne(nodes)
@@ -39,13 +39,13 @@ var failCall = nodeAction(fault.ActionKind{
 
 type callSettings struct {
 	Error node.DiskError `json:"error"`
-	// Spare is how many of the busiest files get the error only if no other one is used for a while.
-	Spare int `json:"spare,omitempty"`
+	// SkipBusiest is how many of the busiest files get the error only if no other one is used for a while.
+	SkipBusiest int `json:"spare,omitempty"`
 }
 
 // randomCall returns the settings for a single error. Stores commonly keep two files busy: a log and a database.
 func randomCall(r *rand.Rand, variant string) callSettings {
-	return callSettings{Error: node.DiskError(variant), Spare: random.OneOf(r, 0, 1, 2, 2)}
+	return callSettings{Error: node.DiskError(variant), SkipBusiest: random.OneOf(r, 0, 1, 2, 2)}
 }
 
 const (
@@ -65,7 +65,7 @@ func failOneCall(ctx context.Context, in *fault.Injection, nodes []string, s cal
 	}
 	in.RestartIfExits(n.Name())
 	exited := n.Exited() // the error is not meant for the next process
-	for _, spared := range slices.Compact([]int{s.Spare, 0}) {
+	for _, spared := range slices.Compact([]int{s.SkipBusiest, 0}) {
 		if deliver(ctx, disked, s.Error.Sparing(spared), exited) {
 			in.Saw("disk_failed", nodes)
 			in.Saw("spared_files", spared)

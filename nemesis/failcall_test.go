@@ -23,18 +23,18 @@ func TestImpactOfSingleErrors(t *testing.T) {
 	readOnly := v
 	readOnly.Can = []capability.Name{capability.ReadOnlyAfterError}
 	for variant, full := range map[string]bool{"one-sync": false, "one-write": false, "one-full": true, "short-write": true} {
-		took, err := diskError.Deeds.Impact(*diskError.New(variant, selector.All).Next(r, v), v.Nodes)
+		impact, err := diskError.Deeds.Impact(*diskError.New(variant, selector.All).Next(r, v), v.Nodes)
 		require.NoError(t, err)
-		require.Len(t, took.Erring, 1)
-		require.Empty(t, took.Down)
-		require.Equal(t, full, len(took.Full) > 0)
+		require.Len(t, impact.Erring, 1)
+		require.Empty(t, impact.Down)
+		require.Equal(t, full, len(impact.Full) > 0)
 
-		took, err = diskError.Deeds.Impact(*diskError.New(variant, selector.One).Next(r, readOnly), v.Nodes)
+		impact, err = diskError.Deeds.Impact(*diskError.New(variant, selector.One).Next(r, readOnly), v.Nodes)
 		require.NoError(t, err)
-		require.Len(t, took.Killed, 1)
+		require.Len(t, impact.Killed, 1)
 	}
 	for _, with := range []string{`{}`, `{"error":"sync"}`, `{"error":"one-sync","spare":-1}`} {
-		_, err := failCall.Takes(fault.Action{Kind: "fail-call", Nodes: []string{"n1"}, With: []byte(with)})
+		_, err := failCall.Impact(fault.Action{Kind: "fail-call", Nodes: []string{"n1"}, With: []byte(with)})
 		require.Error(t, err, with)
 	}
 }

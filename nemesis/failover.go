@@ -31,7 +31,7 @@ func (all Families) failoverStream(text string) (fault.Stream, error) {
 		}
 	}
 	possible := slices.Clone(leaderFaults)
-	if all["partition"].Shapes == nil { // the user's own command, for an attached cluster
+	if all["partition"].Variants == nil { // the user's own command, for an attached cluster
 		possible = append(possible, "partition@leader")
 	}
 	possible = slices.DeleteFunc(possible, func(item string) bool {

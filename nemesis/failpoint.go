@@ -30,11 +30,11 @@ const crashAction, stopAction, failAction, powerAction = "crash-at", "stall-at",
 // failpoints stops a process in the middle of an operation, so that another goroutine or the restarted process sees the
 // intermediate state. A kill at a random moment almost never hits such a place.
 var failpoints = newFamily(Family{
-	About:  "crash, stall or return an error at a failpoint in the server's code",
-	Shapes: []string{crashVariant, stallVariant, errorVariant},
-	Detail: checkPoint,
-	Aims:   anyNodes,
-	Weight: 3,
+	About:     "crash, stall or return an error at a failpoint in the server's code",
+	Variants:  []string{crashVariant, stallVariant, errorVariant},
+	Detail:    checkPoint,
+	Selectors: anyNodes,
+	Weight:    3,
 	Deeds: fault.ActionKinds{
 		crashAction: nodeAction(fault.ActionKind{
 			About: "kill nodes when they reach a failpoint, and restart them",
@@ -77,10 +77,10 @@ var failpoints = newFamily(Family{
 // failpointPower is a power failure at a failpoint, such as between two writes of which only one is synced. It is a
 // separate family because, unlike the other failpoint faults, it needs simulated disks.
 var failpointPower = newFamily(Family{
-	About:  "simulate a power failure at a failpoint in the server's code",
-	Shapes: []string{lostVariant, tornVariant, metadataVariant, tornMetadataVariant},
-	Detail: checkPoint,
-	Aims:   anyNodes,
+	About:     "simulate a power failure at a failpoint in the server's code",
+	Variants:  []string{lostVariant, tornVariant, metadataVariant, tornMetadataVariant},
+	Detail:    checkPoint,
+	Selectors: anyNodes,
 	Deeds: fault.ActionKinds{powerAction: nodeAction(fault.ActionKind{
 		About: "kill nodes when they reach a failpoint, and drop their unsynced writes",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeFailpoint, capability.NodeDisk},
@@ -138,14 +138,14 @@ func randomPoint(r *rand.Rand, v fault.View, variant, detail string) trap.StopSe
 	if s.Point != "" {
 		s.During = able
 	} else {
-		s.Draw, s.Rare = 1+uint64(r.Uint32()), r.IntN(4) == 0
+		s.Seed, s.Rare = 1+uint64(r.Uint32()), r.IntN(4) == 0
 		s.Applying = !s.Rare && r.IntN(3) > 0
 		if s.Rare && len(able) > 0 && r.IntN(3) > 0 {
 			s.During = []capability.Name{able[r.IntN(len(able))]}
 		}
 		// A user's service must itself sync its log before it sends, and no library checks that.
 		if v.Adapt && variant == crashVariant && r.IntN(4) > 0 {
-			s = trap.StopSettings{Draw: s.Draw, Syncs: true}
+			s = trap.StopSettings{Seed: s.Seed, Syncs: true}
 		}
 	}
 	// Most crashes are slightly delayed, so that other goroutines can store or send the intermediate state.

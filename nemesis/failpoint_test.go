@@ -27,9 +27,9 @@ func TestFailpointFaults(t *testing.T) {
 		f := Default()["failpoint"].New("", selector.All).Next(r, v)
 		require.Equal(t, []string{"n2"}, f.Nodes)
 		seen[string(f.Deeds[0].With)] = true
-		_, err := Default().Deeds()[f.Deeds[0].Kind].Takes(f.Deeds[0])
+		_, err := Default().Deeds()[f.Deeds[0].Kind].Impact(f.Deeds[0])
 		require.NoError(t, err)
-		require.NotEqual(t, errorVariant, f.Shape)
+		require.NotEqual(t, errorVariant, f.Variant)
 		require.NotContains(t, string(f.Deeds[0].With), "during", "this target has no operations")
 	}
 	require.Greater(t, len(seen), 90)
@@ -47,7 +47,7 @@ func TestFailpointsByName(t *testing.T) {
 		require.Equal(t, []string{"n1", "n3"}, f.Nodes)
 		require.Equal(t, action, f.Deeds[0].Kind)
 		require.JSONEq(t, `{"point":"beforeSave","during":["store.compact"],"for":"300ms"}`, string(f.Deeds[0].With))
-		impact, err := streams[0].Deeds[action].Takes(f.Deeds[0])
+		impact, err := streams[0].Deeds[action].Impact(f.Deeds[0])
 		require.NoError(t, err)
 		require.True(t, impact.Past, "checkers must know of the compaction")
 	}
@@ -98,7 +98,7 @@ func TestAnotherFaultKillsAtTheFailpoint(t *testing.T) {
 
 func TestAStallDeclaresThatItHoldsAGoroutine(t *testing.T) {
 	action := fault.Action{Kind: "stall-at", Nodes: []string{"n2"}, With: []byte(`{"for":"1s"}`)}
-	impact, err := Default().Deeds()[action.Kind].Takes(action)
+	impact, err := Default().Deeds()[action.Kind].Impact(action)
 	require.NoError(t, err)
 	require.Equal(t, fault.Impact{Held: true}, impact)
 }

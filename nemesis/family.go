@@ -41,10 +41,10 @@ func newFamily(f Family, choose chooser) Family {
 func nodeFamily(name string, f Family, settings func(r *rand.Rand, variant string) any) Family {
 	kind := slices.Collect(maps.Keys(f.Deeds))[0]
 	return newFamily(f, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
-		if f.Shapes != nil {
-			variant = random.Or(r, variant, f.Shapes)
+		if f.Variants != nil {
+			variant = random.Or(r, variant, f.Variants)
 		}
-		sel = selector.Choose(r, v, sel, f.Aims)
+		sel = selector.Choose(r, v, sel, f.Selectors)
 		var with any
 		if settings != nil {
 			with = settings(r, variant)
@@ -57,9 +57,9 @@ func nodeFamily(name string, f Family, settings func(r *rand.Rand, variant strin
 // settings for each variant.
 func linkFamily[S any](name string, f Family, settings map[string]S) Family {
 	kind := slices.Collect(maps.Keys(f.Deeds))[0]
-	f.Aims = anyNodesOrHolder
+	f.Selectors = anyNodesOrHolder
 	return newFamily(f, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
-		sel, variant = selector.Choose(r, v, sel, f.Aims), random.Or(r, variant, f.Shapes)
+		sel, variant = selector.Choose(r, v, sel, f.Selectors), random.Or(r, variant, f.Variants)
 		return linkFault(v, name, variant, sel, selector.Nodes(r, v, sel), kind, settings[variant])
 	})
 }
@@ -83,7 +83,7 @@ func nodeFault(family, variant, sel string, nodes []string, kind string, setting
 	if settings != nil {
 		d.With, _ = json.Marshal(settings) // plain data always marshals
 	}
-	return &fault.Fault{Family: family, Shape: variant, Aim: sel, Nodes: nodes, Deeds: []fault.Action{d}}
+	return &fault.Fault{Family: family, Variant: variant, Selector: sel, Nodes: nodes, Deeds: []fault.Action{d}}
 }
 
 // linkFault returns a fault of one action on all links of nodes, or nil if none of the links is in use.
@@ -112,7 +112,7 @@ func nodeAction[S any](
 		}
 		return s, err
 	}
-	kind.Takes = func(d fault.Action) (history.Impact, error) {
+	kind.Impact = func(d fault.Action) (history.Impact, error) {
 		s, err := parse(d)
 		if err != nil {
 			return history.Impact{}, err
@@ -169,7 +169,7 @@ func linkAction[S any](
 	return fault.ActionKind{
 		About: about,
 		Needs: []capability.Name{need},
-		Takes: func(d fault.Action) (history.Impact, error) {
+		Impact: func(d fault.Action) (history.Impact, error) {
 			_, err := parse(d)
 			return impact(d.Links), err
 		},

@@ -23,7 +23,7 @@ func TestLinksOfNodes(t *testing.T) {
 		family := Default()[name]
 		rapid.Check(t, func(t *rapid.T) {
 			r, v := aRun(t)
-			variant := rapid.SampledFrom(family.Shapes).Draw(t, "shape")
+			variant := rapid.SampledFrom(family.Variants).Draw(t, "shape")
 			f := family.New(variant, possible(v, rapid.SampledFrom(anyNodes).Draw(t, "aim"))).Next(r, v)
 			if len(v.Nodes) == 1 {
 				require.Nil(t, f, "one node has no links")
@@ -63,7 +63,7 @@ func TestSettingsOfLinks(t *testing.T) {
 	} {
 		for _, with := range wrong {
 			kind := Default().Deeds()[action]
-			_, err := kind.Takes(fault.Action{Kind: action, Links: links, With: json.RawMessage(with)})
+			_, err := kind.Impact(fault.Action{Kind: action, Links: links, With: json.RawMessage(with)})
 			require.Error(t, err, "%s %s", action, with)
 		}
 	}

@@ -15,13 +15,13 @@ import (
 
 // flaky repeatedly cuts and restores the links of nodes, like a loose cable (link flapping).
 var flaky = newFamily(Family{
-	About: "cut and restore links repeatedly, at short intervals",
-	Aims:  anyNodesOrHolder,
-	Rare:  true,
+	About:     "cut and restore links repeatedly, at short intervals",
+	Selectors: anyNodesOrHolder,
+	Rare:      true,
 	Deeds: fault.ActionKinds{"flap": {
 		About: "cut and restore links repeatedly, at short intervals",
 		Needs: []capability.Name{capability.LinkCut},
-		Takes: func(d fault.Action) (history.Impact, error) {
+		Impact: func(d fault.Action) (history.Impact, error) {
 			if _, err := flapOf(d); err != nil {
 				return history.Impact{}, err
 			}

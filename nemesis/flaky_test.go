@@ -22,7 +22,7 @@ func TestFlaky(t *testing.T) {
 		require.ElementsMatch(t, selector.Around(v, f.Nodes), f.Deeds[0].Links)
 		how, err := flapOf(f.Deeds[0])
 		require.NoError(t, err)
-		again, err := flapOf(flaky.New("", f.Aim).Next(r, v).Deeds[0])
+		again, err := flapOf(flaky.New("", f.Selector).Next(r, v).Deeds[0])
 		require.NoError(t, err)
 		require.NotEqual(t, how.Seed, again.Seed)
 		require.Equal(t, node.Flap{Cut: how.Cut, Open: how.Open, Seed: again.Seed}, again)

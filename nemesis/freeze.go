@@ -21,9 +21,9 @@ import (
 func newFreeze(g trap.Guide) Family {
 	c := trap.NewChooser(g)
 	return newFamily(Family{
-		About: "hold a few goroutines of a server between a wake-up and their next step, until the heal",
-		Aims:  anyNodes,
-		Rare:  true,
+		About:     "hold a few goroutines of a server between a wake-up and their next step, until the heal",
+		Selectors: anyNodes,
+		Rare:      true,
 		Deeds: fault.ActionKinds{
 			trap.FreezeAction: nodeAction(fault.ActionKind{
 				About: "hold the next goroutines that return from a select statement, or one in the code of an operation",
@@ -43,7 +43,7 @@ func newFreeze(g trap.Guide) Family {
 			return nil
 		}
 		sel = random.Or(r, sel, anyNodes)
-		settings := trap.FreezeSettings{Goroutines: 1 + r.IntN(trap.MaxFrozen), Draw: uint64(r.Uint32())}
+		settings := trap.FreezeSettings{Goroutines: 1 + r.IntN(trap.MaxFrozen), Seed: uint64(r.Uint32())}
 		return nodeFault("freeze", "", sel, running(r, v, sel), trap.FreezeAction, settings)
 	})
 }

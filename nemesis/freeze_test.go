@@ -16,6 +16,6 @@ func TestAvoidedStalls(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	require.Nil(t, Default()["freeze"].New("", "").Next(r, v))
 	for range 20 {
-		require.Equal(t, crashVariant, Default()["failpoint"].New("", "all").Next(r, v).Shape)
+		require.Equal(t, crashVariant, Default()["failpoint"].New("", "all").Next(r, v).Variant)
 	}
 }

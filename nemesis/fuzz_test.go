@@ -22,7 +22,7 @@ func FuzzParse(f *testing.F) {
 	}
 	all := Default()
 	for _, name := range all.Names() {
-		for _, variant := range all[name].Shapes {
+		for _, variant := range all[name].Variants {
 			f.Add(name + ":" + variant + ":1")
 		}
 	}

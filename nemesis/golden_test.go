@@ -35,7 +35,7 @@ func TestPinnedSeeds(t *testing.T) {
 		var faults []string
 		for _, m := range moves {
 			if m.Start != nil {
-				faults = append(faults, m.Start.Name()+"@"+m.Start.Aim)
+				faults = append(faults, m.Start.Name()+"@"+m.Start.Selector)
 			}
 		}
 		fmt.Fprintf(&got, "%s seed=%d %.8x faults=%d %v\n", name, seed, sha256.Sum256(text), len(faults), faults[:min(4, len(faults))])
@@ -72,9 +72,9 @@ func TestPinnedSeeds(t *testing.T) {
 		if name == "upgrade" || name == "idle" { // they take no selector
 			specs = specs[:1]
 		}
-		for _, shape := range Default()[name].Shapes {
-			if !strings.HasSuffix(shape, metadataVariant) { // see below
-				specs = append(specs, name+":"+shape)
+		for _, variant := range Default()[name].Variants {
+			if !strings.HasSuffix(variant, metadataVariant) { // see below
+				specs = append(specs, name+":"+variant)
 			}
 		}
 		spec := strings.Join(specs, ",")
@@ -104,7 +104,7 @@ func simulate(t *testing.T, spec string, seed uint64, v fault.View, length time.
 	r, world := rand.New(rand.NewPCG(seed, 1)), rand.New(rand.NewPCG(seed, 2))
 	next := func(r *rand.Rand, v fault.View) fault.Move {
 		m := fault.Move{Start: streams[0].Nemesis.Next(r, v), Wait: time.Second}
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			m.Heal = append(m.Heal, f.ID)
 		}
 		return m
@@ -115,12 +115,12 @@ func simulate(t *testing.T, spec string, seed uint64, v fault.View, length time.
 	effective := map[int]time.Duration{}
 	for term := uint64(0); v.Elapsed < length; {
 		v.Up = slices.DeleteFunc(slices.Clone(v.Nodes), func(n string) bool {
-			return slices.ContainsFunc(v.Standing, func(f fault.Active) bool {
+			return slices.ContainsFunc(v.Active, func(f fault.Active) bool {
 				kind, ok := streams[0].Deeds[f.Fault.Deeds[0].Kind]
 				if !ok {
 					return false
 				}
-				impact, err := kind.Takes(f.Fault.Deeds[0])
+				impact, err := kind.Impact(f.Fault.Deeds[0])
 				return err == nil && slices.Contains(impact.Down, n)
 			})
 		})
@@ -139,15 +139,15 @@ func simulate(t *testing.T, spec string, seed uint64, v fault.View, length time.
 		}
 		m := next(r, v)
 		moves = append(moves, m)
-		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })
+		v.Active = slices.DeleteFunc(slices.Clone(v.Active), func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })
 		if m.Start != nil {
-			v.Standing = append(v.Standing, fault.Active{ID: len(moves), Fault: *m.Start, Changing: true})
+			v.Active = append(v.Active, fault.Active{ID: len(moves), Fault: *m.Start, Changing: true})
 			effective[len(moves)] = v.Elapsed + time.Duration(world.IntN(300))*time.Millisecond
 		}
 		v.Elapsed += min(m.Wait, 400*time.Millisecond)
-		for i, f := range v.Standing {
+		for i, f := range v.Active {
 			if f.Changing && effective[f.ID] <= v.Elapsed {
-				v.Standing[i].Changing, v.Standing[i].Since = false, v.Elapsed
+				v.Active[i].Changing, v.Active[i].Since = false, v.Elapsed
 			}
 		}
 	}

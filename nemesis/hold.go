@@ -19,10 +19,10 @@ import (
 // holdLinks is a partition whose links deliver their packets at the heal. Old messages then arrive in a burst, and the
 // links work again at once, because no sender has to wait for its retransmission timer.
 var holdLinks = newFamily(Family{
-	About:  "partition nodes, and deliver the held packets at the heal",
-	Shapes: partitionVariants,
-	Aims:   partitionSelectors,
-	Weight: 2,
+	About:     "partition nodes, and deliver the held packets at the heal",
+	Variants:  partitionVariants,
+	Selectors: partitionSelectors,
+	Weight:    2,
 	Deeds: fault.ActionKinds{"hold": linkAction("hold all that is sent, until the heal", capability.LinkHold,
 		func(links []node.Link) history.Impact { return history.Impact{Cut: links} },
 		func(noSettings) (node.Impairment, error) { return node.Impairment{Hold: true}, nil },
@@ -40,10 +40,10 @@ var connectionVariants = []string{busiest, quieter}
 // holdConnection holds one TCP connection of some links. Servers that send heartbeats and entries over different
 // connections then see a peer that is alive but silent on one matter.
 var holdConnection = newFamily(Family{
-	About:  "hold one TCP connection of links, while the others pass",
-	Shapes: connectionVariants,
-	Aims:   atMostMinority,
-	Deeds:  fault.ActionKinds{"hold-connection": holdConnectionAction()},
+	About:     "hold one TCP connection of links, while the others pass",
+	Variants:  connectionVariants,
+	Selectors: atMostMinority,
+	Deeds:     fault.ActionKinds{"hold-connection": holdConnectionAction()},
 }, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	sel, variant = selector.Choose(r, v, sel, atMostMinority), random.Or(r, variant, connectionVariants)
 	nodes := running(r, v, sel)
@@ -57,7 +57,7 @@ var holdConnection = newFamily(Family{
 	}
 	with, _ := json.Marshal(settings) // plain data always marshals
 	return &fault.Fault{
-		Family: "hold-connection", Shape: variant, Aim: sel, Nodes: nodes,
+		Family: "hold-connection", Variant: variant, Selector: sel, Nodes: nodes,
 		Deeds: []fault.Action{{Kind: "hold-connection", Links: links, With: with}},
 	}
 })

@@ -17,7 +17,7 @@ var idle = newFamily(Family{
 	Deeds: fault.ActionKinds{"pause-clients": {
 		About:       "keep clients from beginning calls",
 		Maintenance: true,
-		Takes: func(d fault.Action) (history.Impact, error) {
+		Impact: func(d fault.Action) (history.Impact, error) {
 			_, err := fault.Settings[idleSettings](d)
 			if err == nil && len(d.Nodes)+len(d.Links) > 0 {
 				err = errors.New("the action takes no nodes and no links")

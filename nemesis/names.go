@@ -15,9 +15,9 @@ import (
 // sync of the directory to make those durable, but ext4, XFS and btrfs all keep the name of a synced file, and servers
 // rely on that (Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014). The family is therefore unsafe.
 var lostNames = nodeFamily("lost-names", Family{
-	About:  "simulate a power failure that also drops unsynced directory entries; expected to break safety",
-	Aims:   anyNodes,
-	Unsafe: true,
+	About:     "simulate a power failure that also drops unsynced directory entries; expected to break safety",
+	Selectors: anyNodes,
+	Unsafe:    true,
 	Deeds: fault.ActionKinds{"lose-names": nodeAction(fault.ActionKind{
 		About: "kill nodes and drop their unsynced writes and directory entries",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk, capability.NodeFileNames},

@@ -110,13 +110,13 @@ func TestPowerFailuresLoseNamesWhereTheyCan(t *testing.T) {
 			chosen := map[string]bool{}
 			for range 50 {
 				f := family.New(c.variant, "one").Next(r, v)
-				chosen[f.Shape] = true
+				chosen[f.Variant] = true
 				var got, want powerSettings
 				require.NoError(t, json.Unmarshal(f.Deeds[0].With, &got))
-				if strings.HasSuffix(f.Shape, metadataVariant) {
+				if strings.HasSuffix(f.Variant, metadataVariant) {
 					want = powerSettings{Metadata: true, Keep: []string{"*.db"}}
 				}
-				require.Equal(t, strings.HasPrefix(f.Shape, tornVariant), got.Torn != 0, f.Shape)
+				require.Equal(t, strings.HasPrefix(f.Variant, tornVariant), got.Torn != 0, f.Variant)
 				got.Torn = 0
 				require.Equal(t, want, got)
 			}
@@ -128,7 +128,7 @@ func TestPowerFailuresLoseNamesWhereTheyCan(t *testing.T) {
 func TestMalformedPatternsToKeepAreRefused(t *testing.T) {
 	for kind, family := range map[string]Family{"lose-power": power, "lose-power-at": failpointPower} {
 		for _, pattern := range []string{"[", "snap/*.db"} {
-			_, err := family.Deeds[kind].Takes(fault.Action{
+			_, err := family.Deeds[kind].Impact(fault.Action{
 				Kind: kind, Nodes: []string{"n1"}, With: fmt.Appendf(nil, `{"metadata":true,"keep":[%q]}`, pattern),
 			})
 			require.ErrorContains(t, err, `"keep"`)

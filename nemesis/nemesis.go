@@ -37,9 +37,9 @@ import (
 // A Family is one kind of fault, such as "partition", with its variants.
 type Family struct {
 	About string
-	// Shapes are the variants, written after ':', and Aims are the target selectors, written after '@'. Each is nil if
-	// there is no choice.
-	Shapes, Aims []string
+	// Variants are the variants, written after ':', and Selectors are the target selectors, written after '@'. Each is nil
+	// if there is no choice.
+	Variants, Selectors []string
 	// Detail validates an argument that follows the variant after a second ':', such as the name of a failpoint. It is
 	// nil if the family takes none. New receives "variant:argument" as its shape.
 	Detail func(text string) error
@@ -56,7 +56,7 @@ type Family struct {
 	Deeds fault.ActionKinds
 	// New returns a nemesis for a variant and a target selector. If either is empty, it is chosen at random for each
 	// fault.
-	New func(shape, aim string) fault.Nemesis
+	New func(variant, selector string) fault.Nemesis
 
 	hints scheduler.Hints
 }
@@ -244,7 +244,7 @@ func (all Families) catalogue() scheduler.Catalogue {
 	}
 	for name, f := range all {
 		family := scheduler.Family{
-			Weight: f.Weight, Rare: f.Rare, Selectors: f.Aims, Needs: f.Needs(), New: f.New, Hints: f.hints,
+			Weight: f.Weight, Rare: f.Rare, Selectors: f.Selectors, Needs: f.Needs(), New: f.New, Hints: f.hints,
 		}
 		switch {
 		case f.Unsafe:
@@ -309,7 +309,7 @@ func parseRhythm(text string) (hold, rest time.Duration, when *fault.Trigger, er
 
 // parseOne parses "family:variant:argument@selector".
 func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
-	rest, sel, aimed := strings.Cut(text, "@")
+	rest, sel, selected := strings.Cut(text, "@")
 	name, whole, shaped := strings.Cut(rest, ":")
 	variant, detail, detailed := strings.Cut(whole, ":")
 	role, inRole, byRole := strings.Cut(sel, ".")
@@ -320,17 +320,18 @@ func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 		return nil, family, fmt.Errorf(`%s is a scheduler: it takes no target selector, and only "+" combines it`, name)
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))
-	case shaped && !slices.Contains(family.Shapes, variant):
-		return nil, family, choice(name, "variant", variant, family.Shapes)
+	case shaped && !slices.Contains(family.Variants, variant):
+		return nil, family, choice(name, "variant", variant, family.Variants)
 	case byRole && !slices.Contains(selector.InRole, inRole):
 		return nil, family, choice("the role "+role, "target selector", inRole, selector.InRole)
-	case aimed && !byRole && !slices.Contains(family.Aims, sel) && (family.Aims == nil || selector.Named(sel) == nil):
-		return nil, family, choice(name, "target selector", sel, family.Aims)
-	case aimed && !slices.Contains(family.Aims, selector.Holder) && (byRole || selector.NamesCompanion(sel)):
+	case selected && !byRole && !slices.Contains(family.Selectors, sel) &&
+		(family.Selectors == nil || selector.Named(sel) == nil):
+		return nil, family, choice(name, "target selector", sel, family.Selectors)
+	case selected && !slices.Contains(family.Selectors, selector.Holder) && (byRole || selector.NamesCompanion(sel)):
 		return nil, family, fmt.Errorf("%s applies only to members of the cluster, but %s names a client or a role",
 			name, sel)
 	case detailed && family.Detail == nil:
-		return nil, family, choice(name, "variant", whole, family.Shapes)
+		return nil, family, choice(name, "variant", whole, family.Variants)
 	case detailed:
 		if err := family.Detail(detail); err != nil {
 			return nil, family, fmt.Errorf("%s:%s: %w", name, variant, err)
@@ -351,7 +352,7 @@ func atRole(family Family, variant, role, sel string) fault.Nemesis {
 		}
 		f := family.New(variant, nodes).Next(r, v)
 		if f != nil {
-			f.Aim = role + "." + sel
+			f.Selector = role + "." + sel
 		}
 		return f
 	})

@@ -51,13 +51,13 @@ func TestMixCoversAllVariantsAndSelectors(t *testing.T) {
 	seen := map[string]int{}
 	off := isolated(nodes, "n4")
 	for i := range 1000 {
-		v.Standing = nil
+		v.Active = nil
 		if i%2 == 0 {
-			v.Standing = []fault.Active{{Fault: off}}
+			v.Active = []fault.Active{{Fault: off}}
 		}
 		f := streams[0].Nemesis.Next(r, v)
-		seen[f.Shape]++
-		seen[f.Family+" "+f.Aim]++
+		seen[f.Variant]++
+		seen[f.Family+" "+f.Selector]++
 	}
 	for _, variant := range partitionVariants {
 		require.NotZero(t, seen[variant], variant)

@@ -17,8 +17,8 @@ import (
 
 // unplug removes the network interfaces of nodes until it is healed. Unlike a partition, it also cuts off clients.
 var unplug = nodeFamily("unplug", Family{
-	About: "disconnect nodes from all other nodes and from clients",
-	Aims:  anyNodesOrHolder,
+	About:     "disconnect nodes from all other nodes and from clients",
+	Selectors: anyNodesOrHolder,
 	Deeds: fault.ActionKinds{"unplug": holdAction("disconnect nodes from the network", capability.NodeUnplug, node.State{
 		Name: "unplugged", NoNetwork: true,
 		Enter: func(ctx context.Context, n node.Node) error {
@@ -48,7 +48,7 @@ var (
 )
 
 var delay = linkFamily("delay", Family{
-	About: "delay messages", Shapes: delayVariants, Rare: true,
+	About: "delay messages", Variants: delayVariants, Rare: true,
 	Deeds: fault.ActionKinds{"delay": linkAction("delay messages", capability.LinkDelay,
 		func(links []node.Link) history.Impact { return history.Impact{Slow: links} },
 		func(s delaySettings) (node.Impairment, error) {

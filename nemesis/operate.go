@@ -46,7 +46,7 @@ func operation(name, about string, call capability.Name) Family {
 		selectors = []string{selector.Leader}
 	}
 	return newFamily(Family{
-		About: about, Aims: selectors, Rare: true, Explicit: call == capability.SmallEntry,
+		About: about, Selectors: selectors, Rare: true, Explicit: call == capability.SmallEntry,
 		Deeds: fault.ActionKinds{name: nodeAction(fault.ActionKind{
 			About: about, Asks: []capability.Name{call}, Operation: true,
 		}, func(_ []string, s operationSettings) (history.Impact, error) {

@@ -41,10 +41,10 @@ var (
 )
 
 var partition = newFamily(Family{
-	About:  "cut links between nodes",
-	Shapes: partitionVariants,
-	Aims:   partitionSelectors,
-	Weight: 2,
+	About:     "cut links between nodes",
+	Variants:  partitionVariants,
+	Selectors: partitionSelectors,
+	Weight:    2,
 	Deeds: fault.ActionKinds{"cut": linkAction("lose all that is sent", capability.LinkCut,
 		func(links []node.Link) history.Impact { return history.Impact{Cut: links} },
 		func(noSettings) (node.Impairment, error) { return node.Impairment{Drop: true}, nil },
@@ -55,11 +55,11 @@ var partition = newFamily(Family{
 // refuse is a partition in which a call to a peer fails at once. A server then runs its code for errors and retries,
 // where silence would keep it waiting.
 var refuse = newFamily(Family{
-	About:    "partition nodes, and refuse their TCP connections instead of dropping packets",
-	Shapes:   partitionVariants,
-	Aims:     partitionSelectors,
-	Explicit: true,
-	Deeds:    fault.ActionKinds{"refuse": refuseAction()},
+	About:     "partition nodes, and refuse their TCP connections instead of dropping packets",
+	Variants:  partitionVariants,
+	Selectors: partitionSelectors,
+	Explicit:  true,
+	Deeds:     fault.ActionKinds{"refuse": refuseAction()},
 }, partitions("refuse", "refuse"))
 
 func refuseAction() fault.ActionKind {
@@ -90,7 +90,7 @@ func partitions(family, kind string) chooser {
 			return nil
 		}
 		return &fault.Fault{
-			Family: family, Shape: c.variant, Aim: c.sel, Nodes: c.nodes,
+			Family: family, Variant: c.variant, Selector: c.sel, Nodes: c.nodes,
 			Deeds: []fault.Action{{Kind: kind, Links: c.links}},
 		}
 	}
@@ -200,7 +200,7 @@ func smallSide(r *rand.Rand, v fault.View, sel string) []string {
 // outvoted returns the nodes that the active partitions cut off from the majority, or nil if there is no majority.
 func outvoted(v fault.View) []string {
 	var cut history.Impact
-	for _, f := range v.Standing {
+	for _, f := range v.Active {
 		for _, d := range f.Fault.Deeds {
 			if d.Kind == "cut" || d.Kind == "hold" || d.Kind == "refuse" {
 				cut.Cut = append(cut.Cut, d.Links...)
@@ -254,7 +254,7 @@ func ringCuts(ring []string) []node.Link {
 
 // CutLinks returns a fault stream that cuts exactly the given links.
 func CutLinks(links ...node.Link) fault.Stream {
-	f := &fault.Fault{Family: "partition", Shape: "links", Deeds: []fault.Action{{Kind: "cut", Links: links}}}
+	f := &fault.Fault{Family: "partition", Variant: "links", Deeds: []fault.Action{{Kind: "cut", Links: links}}}
 	return fault.Stream{Name: f.Name(), Deeds: partition.Deeds, Nemesis: nemesisFunc(
 		func(*rand.Rand, fault.View) *fault.Fault { return f },
 	)}

@@ -68,7 +68,7 @@ func TestPartitionsAlongSites(t *testing.T) {
 	require.Nil(t, partition.New(bySites, "").Next(aRand(), v))
 	r := aRand()
 	for range 100 {
-		require.NotEqual(t, bySites, partition.New("", "").Next(r, v).Shape)
+		require.NotEqual(t, bySites, partition.New("", "").Next(r, v).Variant)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestSwingGivesTheMinorityAMajority(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, v := aRun(t)
 		first := planPartition(r, v, rapid.SampledFrom([]string{isolate, halves}).Draw(t, "first"), selector.One)
-		v.Standing = []fault.Active{{Fault: fault.Fault{Deeds: []fault.Action{{Kind: "cut", Links: first.links}}}}}
+		v.Active = []fault.Active{{Fault: fault.Fault{Deeds: []fault.Action{{Kind: "cut", Links: first.links}}}}}
 		sel := possible(v, rapid.SampledFrom(partitionSelectors[:4]).Draw(t, "aim"))
 		f := planPartition(r, v, swing, sel)
 		losers := outvoted(v)

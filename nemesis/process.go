@@ -14,20 +14,20 @@ import (
 )
 
 var kill = nodeFamily("kill", Family{
-	About:  "kill nodes with SIGKILL and restart them",
-	Aims:   anyNodesOrHolder,
-	Weight: 2,
-	Deeds:  fault.ActionKinds{"kill": holdAction("end processes", capability.NodeKill, killed)},
-	hints:  scheduler.Hints{HolderWeight: 1},
+	About:     "kill nodes with SIGKILL and restart them",
+	Selectors: anyNodesOrHolder,
+	Weight:    2,
+	Deeds:     fault.ActionKinds{"kill": holdAction("end processes", capability.NodeKill, killed)},
+	hints:     scheduler.Hints{HolderWeight: 1},
 }, nil)
 
 // killed is the state of a node without a process.
 var killed = trap.Killed
 
 var restart = nodeFamily("restart", Family{
-	About:    "stop nodes gracefully with SIGTERM and restart them",
-	Aims:     anyNodes,
-	Explicit: true,
+	About:     "stop nodes gracefully with SIGTERM and restart them",
+	Selectors: anyNodes,
+	Explicit:  true,
 	Deeds: fault.ActionKinds{"stop-gracefully": nodeAction(fault.ActionKind{
 		About:       "ask processes to end, and kill them after 10 s",
 		Maintenance: true,
@@ -40,9 +40,9 @@ var restart = nodeFamily("restart", Family{
 }, nil)
 
 var pause = newFamily(Family{
-	About:  "freeze nodes and resume them",
-	Aims:   anyNodesOrHolder,
-	Weight: 2,
+	About:     "freeze nodes and resume them",
+	Selectors: anyNodesOrHolder,
+	Weight:    2,
 	Deeds: fault.ActionKinds{"pause": holdAction("stop processes", capability.NodePause, node.State{
 		Name: "paused", OfProcess: true,
 		Enter: func(ctx context.Context, n node.Node) error { return n.Pause(ctx) },

@@ -20,10 +20,10 @@ import (
 //
 // Clearing the alarm needs a quorum. The random scheduler cannot promise one in time, so the fault must be named.
 var quota = newFamily(Family{
-	About:    "raise the alarm for an exceeded storage quota, so that the cluster refuses writes; or only clear it",
-	Shapes:   []string{clearVariant},
-	Aims:     singleNode,
-	Explicit: true,
+	About:     "raise the alarm for an exceeded storage quota, so that the cluster refuses writes; or only clear it",
+	Variants:  []string{clearVariant},
+	Selectors: singleNode,
+	Explicit:  true,
 	Deeds: fault.ActionKinds{"clear-alarms": clearAlarms, "quota-alarm": nodeAction(fault.ActionKind{
 		About: "raise the storage quota alarm through one member",
 		Asks:  []capability.Name{capability.QuotaAlarm},

@@ -34,7 +34,7 @@ func replacement(
 ) Family {
 	kind.Needs = []capability.Name{capability.NodeKill, capability.NodeWipe, capability.NodeRelaunch}
 	kind.Asks = []capability.Name{capability.ReplaceMember}
-	f.Aims = singleNode
+	f.Selectors = singleNode
 	f.Deeds = fault.ActionKinds{name: nodeAction(kind, func(nodes []string, _ noSettings) (history.Impact, error) {
 		return history.Impact{Down: nodes}, exactlyOne(nodes)
 	}, func(ctx context.Context, in *fault.Injection, nodes []string, _ noSettings) error {

@@ -107,7 +107,7 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 		if err != nil {
 			return nil, faultError(text, path, i, err)
 		}
-		item.Lane = history.CurrentNemesis(item.Lane)
+		item.Stream = history.CurrentNemesis(item.Stream)
 		s.Faults = append(s.Faults, item)
 	}
 	return s, nil
@@ -190,7 +190,7 @@ func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	}
 	at, what, sel, hold := parts[2], parts[4], parts[5], parts[6]
 
-	s = fault.Scheduled{Lane: "schedule", Relative: parts[1] == "after", Leader: parts[8]}
+	s = fault.Scheduled{Stream: "schedule", Relative: parts[1] == "after", Leader: parts[8]}
 	if err := cmp.Or(s.At.UnmarshalText([]byte(cmp.Or(at, "0s"))), s.For.UnmarshalText([]byte(hold))); err != nil {
 		return bad(err)
 	}
@@ -221,7 +221,7 @@ func optionalTrigger(text string) (*fault.Trigger, error) {
 func (all Families) Pick(what, sel string) (fault.Stream, error) {
 	name, variant, shaped := strings.Cut(what, ":")
 	if _, ok := all[name]; !ok && !shaped {
-		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Shapes, name) })
+		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Variants, name) })
 		if slices.Contains(having, "partition") { // hold has the same variants
 			having = []string{"partition"}
 		}

@@ -46,7 +46,7 @@ func TestThePartsOfASentence(t *testing.T) {
 	} {
 		s, err := Default().ParseSchedule([]byte("faults: ['" + text + "']"))
 		require.NoError(t, err, text)
-		want.Lane = "schedule"
+		want.Stream = "schedule"
 		want.For = second
 		want.Pick = s.Faults[0].Pick
 		require.Equal(t, want, s.Faults[0], text)

@@ -54,7 +54,7 @@ func TestHolderSelector(t *testing.T) {
 		for range 20 {
 			f := streams[0].Nemesis.Next(r, v)
 			require.Equal(t, []string{"c2"}, f.Nodes, spec)
-			require.Equal(t, selector.Holder, f.Aim)
+			require.Equal(t, selector.Holder, f.Selector)
 			require.NoError(t, Default().Deeds().Check(*f, append(node.Names(3), "c2")))
 			require.Error(t, Default().Deeds().Check(*f, nodes), "c2 is not there")
 			for _, l := range f.Deeds[0].Links {
@@ -78,7 +78,7 @@ func TestHolderSelector(t *testing.T) {
 	v.Holders = []string{"c1"}
 	hit := 0
 	for range 300 {
-		if f := streams[0].Nemesis.Next(r, v); f != nil && f.Aim == selector.Holder {
+		if f := streams[0].Nemesis.Next(r, v); f != nil && f.Selector == selector.Holder {
 			hit++
 		}
 	}

@@ -100,5 +100,5 @@ func TestGuidanceKeepsAUsersOwnAction(t *testing.T) {
 
 	require.Len(t, guided.Deeds(), 1)
 	require.NoError(t, guided.Deeds()[crashAction].Do(t.Context(), nil, fault.Action{With: []byte(`{"draw":7}`)}))
-	require.Equal(t, trap.StopSettings{Draw: 7, Prefer: []string{"p"}}, got)
+	require.Equal(t, trap.StopSettings{Seed: 7, Prefer: []string{"p"}}, got)
 }

@@ -15,8 +15,8 @@ import (
 // otherVersion restarts members with another version of the server, and with the original version when it is healed.
 // This tests a partial rolling upgrade and its rollback.
 var otherVersion = newFamily(Family{
-	About: "restart members with another version of the server, then with the original one",
-	Aims:  atMostMinority,
+	About:     "restart members with another version of the server, then with the original one",
+	Selectors: atMostMinority,
 	Deeds: fault.ActionKinds{"run-version": nodeAction(fault.ActionKind{
 		About:       "restart members with another version of the server",
 		Maintenance: true,

@@ -85,7 +85,7 @@ func (s Summary) gapsOfRun() (gaps []checking.Result) {
 		gaps = append(gaps, tooLittle("the load was not complete"))
 	}
 
-	if s.Had != nil && s.Had.FailedFast {
+	if s.Conditions != nil && s.Conditions.FailedFast {
 		gaps = append(gaps, tooLittle("another violation ended the load"))
 	}
 
@@ -120,47 +120,47 @@ func (s Summary) gapsOfChecker(signature string) (gaps []checking.Result) {
 		gaps = append(gaps, checking.Unknownf("the run has no checker %s", checker))
 	}
 
-	for _, hidden := range slices.Sorted(maps.Keys(s.Blind)) {
+	for _, hidden := range slices.Sorted(maps.Keys(s.MissingEvidence)) {
 		if strings.HasPrefix(signature+"/", hidden+"/") {
-			gaps = append(gaps, tooLittle("%s", s.Blind[hidden]))
+			gaps = append(gaps, tooLittle("%s", s.MissingEvidence[hidden]))
 		}
 	}
 	return gaps
 }
 
 func (s Summary) gapsOfConditions(example *Conditions) (gaps []checking.Result) {
-	had := cmp.Or(s.Had, &Conditions{})
+	conditions := cmp.Or(s.Conditions, &Conditions{})
 	if example == nil {
-		for _, faults := range had.RuledOut {
+		for _, faults := range conditions.RuledOut {
 			gaps = append(gaps, tooLittle("%s were ruled out", faults))
 		}
 		return gaps
 	}
 
 	for _, family := range slices.Sorted(maps.Keys(example.Faults)) {
-		if _, ok := had.Faults[family]; !ok {
+		if _, ok := conditions.Faults[family]; !ok {
 			gaps = append(gaps, tooLittle("unlike the run that showed it, the run had no confirmed fault %s", family))
 		}
 	}
 	for _, workload := range example.Workloads {
-		if !slices.Contains(had.Workloads, workload) {
+		if !slices.Contains(conditions.Workloads, workload) {
 			gaps = append(gaps, tooLittle("unlike the run that showed it, the run had no workload %s", workload))
 		}
 	}
 	// Unlike the tap, it changes how the servers behave.
 	const race = checking.RaceDetector
-	if slices.Contains(example.Instruments, race) && !slices.Contains(had.Instruments, race) {
+	if slices.Contains(example.Instruments, race) && !slices.Contains(conditions.Instruments, race) {
 		gaps = append(gaps, tooLittle("%s", withoutInstrument[race]))
 	}
 	return gaps
 }
 
 func (s Summary) gapsOfTriggers(signature string, example *Conditions) (gaps []checking.Result) {
-	had := cmp.Or(s.Had, &Conditions{})
+	conditions := cmp.Or(s.Conditions, &Conditions{})
 	includes := func(broader string) bool { return strings.HasPrefix(signature+"/", broader+"/") }
-	for _, bug := range slices.Sorted(maps.Keys(had.Avoided)) {
-		mayBeIt := slices.ContainsFunc(had.Avoided[bug], includes) || slices.Contains(example.Triggered, bug)
-		_, mayNeedSameFaults := example.Faults[had.Narrowed[bug]]
+	for _, bug := range slices.Sorted(maps.Keys(conditions.Avoided)) {
+		mayBeIt := slices.ContainsFunc(conditions.Avoided[bug], includes) || slices.Contains(example.Triggered, bug)
+		_, mayNeedSameFaults := example.Faults[conditions.Narrowed[bug]]
 		if showsWithout := example.Avoided[bug] != nil; (mayBeIt || mayNeedSameFaults) && !showsWithout {
 			gaps = append(gaps, tooLittle("the run avoided provoking %s", bug))
 		}
@@ -223,11 +223,11 @@ func with[V any](m map[string]V, key string, value V) map[string]V {
 	return m
 }
 
-func instrumentsOf(t history.Test, taps []history.Said[history.Tap]) (all []checking.Instrument) {
+func instrumentsOf(t history.Test, taps []history.Observed[history.Tap]) (all []checking.Instrument) {
 	if t.RaceDetector || strings.Contains(t.Target, "+race") {
 		all = append(all, checking.RaceDetector)
 	}
-	missesSyncs := func(tap history.Said[history.Tap]) bool { return !tap.What.Syncs || tap.What.NoSync }
+	missesSyncs := func(tap history.Observed[history.Tap]) bool { return !tap.What.Syncs || tap.What.NoSync }
 	if len(taps) > 0 && !slices.ContainsFunc(taps, missesSyncs) {
 		all = append(all, checking.SyncTap)
 	}
@@ -239,30 +239,30 @@ var withoutInstrument = map[checking.Instrument]string{
 	checking.SyncTap:      "the tap saw no syncs, which needs simulated disks and members that sync",
 }
 
-// blindSpots returns [Summary].Blind.
-func (r Run) blindSpots(instruments []checking.Instrument) map[string]string {
-	blind := map[string]string{}
+// missingEvidence returns [Summary].MissingEvidence.
+func (r Run) missingEvidence(instruments []checking.Instrument) map[string]string {
+	missing := map[string]string{}
 	for _, result := range r.Results {
-		maps.Copy(blind, unmet(result, instruments))
+		maps.Copy(missing, unmet(result, instruments))
 	}
-	if len(blind) == 0 {
+	if len(missing) == 0 {
 		return nil
 	}
-	return blind
+	return missing
 }
 
 // unmet says, by signature, which needs of a checker a run has not met.
 func unmet(r checking.Result, instruments []checking.Instrument) map[string]string {
-	blind := map[string]string{}
+	missing := map[string]string{}
 	for _, need := range r.Needs {
 		for _, excuse := range need.HiddenBy {
 			if r.Tally != nil && r.Tally.Excused[excuse] > 0 {
-				blind[need.Signature] = fmt.Sprintf("%s applied the excuse %s", r.Checker, excuse)
+				missing[need.Signature] = fmt.Sprintf("%s applied the excuse %s", r.Checker, excuse)
 			}
 		}
 		if need.Instrument != "" && !slices.Contains(instruments, need.Instrument) {
-			blind[need.Signature] = cmp.Or(withoutInstrument[need.Instrument], "the run had no "+string(need.Instrument))
+			missing[need.Signature] = cmp.Or(withoutInstrument[need.Instrument], "the run had no "+string(need.Instrument))
 		}
 	}
-	return blind
+	return missing
 }

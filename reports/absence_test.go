@@ -97,21 +97,21 @@ func TestCouldMissWithoutDiskErrorsAtFollowers(t *testing.T) {
 	note := history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: test}
 	require.NoError(t, run.History.Append(note))
 
-	s := Summary{Verdict: checking.Valid, Complete: []string{"log"}, Had: run.conditions()}
-	s.Had.Faults = map[string]time.Duration{"disk-error": 1, "kill": 1}
+	s := Summary{Verdict: checking.Valid, Complete: []string{"log"}, Conditions: run.conditions()}
+	s.Conditions.Faults = map[string]time.Duration{"disk-error": 1, "kill": 1}
 	diskError := map[string]time.Duration{"disk-error": 1}
 	for name, tt := range map[string]struct {
 		example *Conditions
-		blind   bool
+		missing bool
 	}{
 		"no example":             {},
 		"it had no disk error":   {example: &Conditions{Faults: map[string]time.Duration{"kill": 1}}},
-		"it spared them too":     {example: &Conditions{Faults: diskError, Avoided: s.Had.Avoided}},
-		"it may have needed one": {example: &Conditions{Faults: diskError}, blind: true},
+		"it spared them too":     {example: &Conditions{Faults: diskError, Avoided: s.Conditions.Avoided}},
+		"it may have needed one": {example: &Conditions{Faults: diskError}, missing: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var want *Gap
-			if tt.blind {
+			if tt.missing {
 				want = &Gap{checking.TestedTooLittle, "the run avoided provoking #1"}
 			}
 			require.Equal(t, want, s.CouldMiss("log/panic/x", tt.example))

@@ -63,7 +63,7 @@ func countFaults(faults []history.Fault, maintenance bool) (total int, list stri
 		}
 		counts[family]++
 		total++
-		severe[family] = severe[family] || len(f.Took.Killed)+len(f.Took.Cut) > 0
+		severe[family] = severe[family] || len(f.Impact.Killed)+len(f.Impact.Cut) > 0
 	}
 
 	slices.SortStableFunc(families, func(a, b string) int { return counts[b] - counts[a] })
@@ -127,7 +127,7 @@ func (r Run) briefWrites() string {
 
 // mayHaveCrashed reports whether a confirmed fault killed a node without warning, or another tool may have.
 func mayHaveCrashed(notes *history.Notes) bool {
-	crash := func(f history.Fault) bool { return f.Confirmed && len(f.Took.Killed) > len(f.Took.Stopped) }
+	crash := func(f history.Fault) bool { return f.Confirmed && len(f.Impact.Killed) > len(f.Impact.Stopped) }
 	return notes.Test != nil && notes.Test.ExternalFaults || slices.ContainsFunc(notes.Faults, crash)
 }
 
@@ -181,7 +181,7 @@ func briefSettings(t history.Test) string {
 	default:
 		text = "the target's test settings, not yours"
 	}
-	if slices.Contains(t.Drawn, "target-flag") {
+	if slices.Contains(t.Randomized, "target-flag") {
 		text += "; randomized flags"
 	} else if t.Options["target-flag"] != "" {
 		text += "; changed by --target-flag"

@@ -43,7 +43,7 @@ func TestWhoseSettings(t *testing.T) {
 		"running cluster":                      {Attached: true},
 		"yours, from etcd.yml":                 {Options: map[string]string{"server-config": "etcd.yml"}},
 		"target file db.yaml":                  {Options: map[string]string{"target": "./db.yaml"}},
-		"test settings, not yours; randomized": {Drawn: []string{"target-flag"}},
+		"test settings, not yours; randomized": {Randomized: []string{"target-flag"}},
 	} {
 		require.Contains(t, briefSettings(test), want)
 	}
@@ -63,8 +63,8 @@ func TestCrashesAndPartitionsAreAlwaysNamed(t *testing.T) {
 		faults = append(faults, history.Fault{F: family, Confirmed: true})
 	}
 	faults = append(faults,
-		history.Fault{F: "power", Confirmed: true, Took: history.Impact{Killed: []string{"n1"}}},
-		history.Fault{F: "partition:one", Confirmed: true, Took: history.Impact{Cut: []history.Link{{From: "n1"}}}})
+		history.Fault{F: "power", Confirmed: true, Impact: history.Impact{Killed: []string{"n1"}}},
+		history.Fault{F: "partition:one", Confirmed: true, Impact: history.Impact{Cut: []history.Link{{From: "n1"}}}})
 	require.Equal(t, "13 confirmed: 2 a, 2 b, 2 c, 2 d, 2 e, 1 power, 1 partition, 1 more",
 		briefFaults(history.Test{}, faults))
 }

@@ -78,7 +78,7 @@ func Compare(a, b string) (x, y Summary, all []Figure, err error) {
 }
 
 func sameCase(x, y Summary) bool {
-	return x.Workload == y.Workload && Found{Summary: x}.Cell() == Found{Summary: y}.Cell()
+	return x.Workload == y.Workload && Found{Summary: x}.TestCaseKey() == Found{Summary: y}.TestCaseKey()
 }
 
 func sameFile(a, b string) bool {

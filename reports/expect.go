@@ -13,8 +13,8 @@ import (
 )
 
 // Expectation is the expected result of a run: "valid", "invalid", or "invalid:mutex", which names exactly the checkers
-// that must find a violation, apart from [Expectation.IgnoresAmong] them. A run fails if an expected violation is not
-// found.
+// that must find a violation, apart from ignored ones ([Expectation.IgnoresAmong]). A run fails if an expected
+// violation is not found.
 //
 // "finds:" and "lacks:" take a comma-separated list of signatures. The run must have a finding with one of them, or
 // with none of them, whatever else it finds. This suits old releases, which have several bugs at once. After

@@ -191,7 +191,7 @@ func TestAUsersCheckerOfRaftsRulesIsIgnoredToo(t *testing.T) {
 
 func TestAPlantedBugExcusesNoError(t *testing.T) {
 	s := Summary{
-		Verdict: checking.Invalid, Bug: "two-votes", Signatures: []string{"leader/double-leader"}, Had: &Conditions{},
+		Verdict: checking.Invalid, Bug: "two-votes", Signatures: []string{"leader/double-leader"}, Conditions: &Conditions{},
 	}
 	for trouble, want := range map[string]Status{"": Passed, "a container cannot be removed": Broken} {
 		status, _, _ := Expectation("finds:leader/double-leader").Judge(s, trouble)

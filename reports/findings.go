@@ -95,7 +95,7 @@ func (f SuiteFinding) Open() bool {
 
 // Progress says how often a finding has shown or else how far it is from being closed, and in which versions.
 func (f SuiteFinding) Progress() string {
-	text := f.standing()
+	text := f.stateText()
 	if f.RateHits > 0 && (f.HitsTonight > 0 || f.State == StateClosed) {
 		text += fmt.Sprintf("; its reproducer showed it in %d of %d tries", f.RateHits, f.RateRuns)
 	}
@@ -108,7 +108,7 @@ func (f SuiteFinding) Progress() string {
 	return text
 }
 
-func (f SuiteFinding) standing() string {
+func (f SuiteFinding) stateText() string {
 	seen := fmt.Sprintf("seen in %d of %d runs", f.Hits, f.Runs)
 	absent := "not seen in " + prose.Count(f.RunsSinceHit, "run")
 	if f.NeededRepeats > 0 && f.State != StateNotSeen {

@@ -33,7 +33,7 @@ func (r Run) omittedFaults() (kinds []string) {
 		return nil
 	}
 	for _, kind := range faultKinds {
-		had := func(f history.Fault) bool { return f.Confirmed && kind.is(f.Took, len(notes.MembersAt(f.Began))) }
+		had := func(f history.Fault) bool { return f.Confirmed && kind.is(f.Impact, len(notes.MembersAt(f.Began))) }
 		if !slices.ContainsFunc(notes.Faults, had) {
 			kinds = append(kinds, kind.name)
 		}

@@ -40,12 +40,12 @@ func (s *Summary) migrate(results []checking.Result) {
 		maps.DeleteFunc(s.Subjects, func(_ string, subject checking.Subject) bool { return subject == "" })
 	}
 
-	if s.Had == nil {
+	if s.Conditions == nil {
 		var needs checking.Result
 		for _, entry := range all {
 			needs.Needs = append(needs.Needs, entry.Facts.Needs...)
 		}
-		s.Blind = unmet(needs, instrumentsOf(history.Test{Target: s.Target}, nil))
+		s.MissingEvidence = unmet(needs, instrumentsOf(history.Test{Target: s.Target}, nil))
 	}
 
 	if len(s.Complete)+len(s.Partial) == 0 {

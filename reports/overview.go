@@ -192,17 +192,17 @@ func earlyExits(notes *history.Notes) string {
 		prose.Count(len(notes.EarlyExits), "more start"))
 
 	first := notes.EarlyExits[0]
-	said := first.What.Log
+	reported := first.What.Log
 	for _, a := range notes.Alarms { // the last lines of a panic are only its stack
 		if a.Node == first.Node && a.Index < first.Index {
-			said = []string{a.What.Line}
+			reported = []string{a.What.Line}
 		}
 	}
-	if len(said) == 0 {
+	if len(reported) == 0 {
 		return text
 	}
 	const maxQuoted = 160
-	return fmt.Sprintf("%s; %s said: %s", text, first.Node, foreign.Printable(said[len(said)-1], maxQuoted))
+	return fmt.Sprintf("%s; %s said: %s", text, first.Node, foreign.Printable(reported[len(reported)-1], maxQuoted))
 }
 
 func cluster(t history.Test) string {

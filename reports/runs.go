@@ -36,9 +36,9 @@ type Found struct {
 	ofSuite bool
 }
 
-// Cell returns the key of the run's test case: its target, fleet, number of nodes, workload, nemesis and variant.
-// Settings that were chosen at random are not part of it. A test case with a name is identified by that alone.
-func (r Found) Cell() string {
+// TestCaseKey returns the key of the run's test case: its target, fleet, number of nodes, workload, nemesis and
+// variant. Settings that were chosen at random are not part of it. A test case with a name is identified by that alone.
+func (r Found) TestCaseKey() string {
 	if r.Name != "" {
 		return fmt.Sprintf("%q", r.Name)
 	}
@@ -214,23 +214,23 @@ func lost(suites []foundSuite) (list []Outcome) {
 // readRun reads the summary of one run. A run of the suite s has the status that the suite gave it, unless a later
 // check has found a violation.
 func readRun(dir, name string, s foundSuite) (Found, error) {
-	said, listed := s.outcomes[name]
+	reported, listed := s.outcomes[name]
 	run := Found{Dir: name, Superseded: s.others[name], ofSuite: listed}
-	if said.Entry != "" {
-		run.Name = said.Class
+	if reported.Entry != "" {
+		run.Name = reported.Class
 	}
 	r, err := ReadResults(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		run, err = deadRun(filepath.Join(dir, name), run)
 	} else {
 		run.Summary = r.Summary
-		run.Status, _, _ = cmp.Or(Expectation(said.Expect), r.Summary.Expect).Judge(r.Summary, r.Trouble)
+		run.Status, _, _ = cmp.Or(Expectation(reported.Expect), r.Summary.Expect).Judge(r.Summary, r.Trouble)
 	}
 
-	foundSince := said.Status == Passed && said.Signatures == "" && run.Status == Failed
+	foundSince := reported.Status == Passed && reported.Signatures == "" && run.Status == Failed
 	if listed && !foundSince {
-		run.Status = said.Status
-		run.Why = cmp.Or(said.Why, run.Why)
+		run.Status = reported.Status
+		run.Why = cmp.Or(reported.Why, run.Why)
 	}
 	if !listed && !run.Superseded && run.Status == NotRun { // no suite will repeat it
 		run.Status = Unknown

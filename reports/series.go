@@ -31,13 +31,13 @@ func SeriesOf(dir string, run Summary) (s Series) {
 	}
 	stored, _ := ReadSuite(parent) // there may be none
 	suite := newFoundSuite(stored)
-	cell := Found{Summary: run}.Cell()
+	cell := Found{Summary: run}.TestCaseKey()
 	same := func(e os.DirEntry) (Found, bool) {
 		if !e.IsDir() {
 			return Found{}, false
 		}
 		r, err := readRun(parent, e.Name(), suite)
-		return r, err == nil && !r.Dead && r.Cell() == cell
+		return r, err == nil && !r.Dead && r.TestCaseKey() == cell
 	}
 	for _, e := range slices.Backward(entries[max(0, at-maxRead):at]) {
 		r, ok := same(e)

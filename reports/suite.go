@@ -52,7 +52,7 @@ type Outcome struct {
 	Why     string        `json:"why"`             // the reason for the status
 	Command string        `json:"command"`         // the command that repeats the run
 	Dir     string        `json:"dir,omitempty"`   // the run directory, relative to this file
-	Took    time.Duration `json:"took_ns"`         // the duration of the run
+	Elapsed time.Duration `json:"took_ns"`         // the duration of the run
 	// ID is the name that a suite's test case has without --seed. It is the same every night, and JUnit uses it.
 	ID string `json:"id,omitempty"`
 	// Entry is the name of its entry in the suite's file, if that has one.
@@ -79,7 +79,7 @@ type Suite struct {
 	Started time.Time `json:"started"` // when it began
 	// Done is set once the suite has finished. Otherwise it is still running, or was killed.
 	Done     bool          `json:"done"`
-	Took     time.Duration `json:"took_ns"`  // its duration
+	Elapsed  time.Duration `json:"took_ns"`  // its duration
 	Outcomes []Outcome     `json:"outcomes"` // one entry for each run
 	// Totals has what the runs have shown, for each server. Repeats of findings and runs of a base are not counted.
 	Totals []Totals `json:"totals,omitempty"`

@@ -9,8 +9,8 @@ import (
 
 func aSuite() Suite {
 	started := time.Date(2026, 11, 22, 1, 2, 3, 0, time.UTC)
-	return Suite{Version: SuiteVersion, Name: "nightly", Started: started, Took: 90 * time.Second, Outcomes: []Outcome{
-		{Name: "raft seed 1", Class: "raft.local", Status: Passed, Expect: "valid", Why: "all well", Command: "sunder run --seed 1", Took: time.Second},
+	return Suite{Version: SuiteVersion, Name: "nightly", Started: started, Elapsed: 90 * time.Second, Outcomes: []Outcome{
+		{Name: "raft seed 1", Class: "raft.local", Status: Passed, Expect: "valid", Why: "all well", Command: "sunder run --seed 1", Elapsed: time.Second},
 		{Name: "raft bug=x", Class: "raft.local", Status: Failed, Expect: "invalid", Why: "a violation was expected, and none was found", Command: "sunder run --bug x"},
 		{Name: "etcd", Class: "etcd.docker", Status: Unknown, Expect: "valid", Why: "out of its time budget <b>&\x00\x1b[31m]]>", Command: "sunder run | x ```"},
 		{Name: "consul", Class: "consul.docker", Status: Broken, Expect: "valid", Why: "no Docker\nat all", Command: "sunder run", Dir: "20261122-x"},

@@ -67,10 +67,11 @@ type Summary struct {
 	Counts map[string]int `json:"counts,omitempty"`
 	// Episodes is like Counts, but violations that are close enough in time to have one cause count once.
 	Episodes map[string]int `json:"episodes,omitempty"`
-	// Had is what the run really had. It is nil if that was not recorded.
-	Had *Conditions `json:"had,omitempty"`
-	// Blind says, for each signature that the run could not observe, why not. A signature stands for its variants too.
-	Blind map[string]string `json:"blind,omitempty"`
+	// Conditions is what the run really had. It is nil if that was not recorded.
+	Conditions *Conditions `json:"had,omitempty"`
+	// MissingEvidence says, for each signature that the run could not observe, why not. A signature stands for its
+	// variants too.
+	MissingEvidence map[string]string `json:"blind,omitempty"`
 	// Formerly has, by signature, the broader ones that earlier releases gave that violation.
 	Formerly map[string][]string `json:"formerly,omitempty"`
 	// Unproved has those of the tolerated signatures for which no finding is certain.
@@ -191,9 +192,9 @@ func describe(t history.Test) Summary {
 		Started:   t.Started,
 		Command:   t.Command,
 		Expect:    Expectation(t.Options["expect"]),
-		AnySize:   slices.Contains(t.Drawn, "nodes"),
+		AnySize:   slices.Contains(t.Randomized, "nodes"),
 	}
-	s.AnyWorkload = slices.Contains(t.Drawn, "workload")
+	s.AnyWorkload = slices.Contains(t.Randomized, "workload")
 	return s
 }
 
@@ -257,15 +258,15 @@ func (r Run) addFindings(s *Summary) {
 
 // addScope adds what the run covered and what its checkers looked at, and thus which findings it can rule out.
 func (r Run) addScope(s *Summary) {
-	s.Had = r.conditions()
-	s.Blind = r.blindSpots(s.Had.Instruments)
+	s.Conditions = r.conditions()
+	s.MissingEvidence = r.missingEvidence(s.Conditions.Instruments)
 	s.Complete, s.Partial = r.completeness()
 	s.Subjects = r.subjects()
 	s.Coverage = CoverageOf(r.History)
 	s.APICoverage = APICoverageOf(r.History)
 
 	for _, result := range r.Results {
-		s.Check += result.Took
+		s.Check += result.Elapsed
 		if result.Unchecked {
 			s.Unchecked = append(slices.Clip(s.Unchecked), result.Name()+": "+result.Why)
 		}
@@ -275,14 +276,14 @@ func (r Run) addScope(s *Summary) {
 // addCalls adds the numbers of calls, their latency and their rate.
 func (r Run) addCalls(s *Summary) {
 	notes := r.History.Notes()
-	var took []time.Duration
+	var durations []time.Duration
 	canaryReads := 0 // not counted in the rate
 	for op := range r.History.Calls() {
 		switch op.Kind() {
 		case history.OK:
 			s.OK++
 			if !notes.Lasts(op.F()) {
-				took = append(took, op.End()-op.Begin())
+				durations = append(durations, op.End()-op.Begin())
 			}
 			if notes.ByCanary(op) {
 				canaryReads++
@@ -294,9 +295,9 @@ func (r Run) addCalls(s *Summary) {
 		}
 	}
 
-	if len(took) > 0 {
-		slices.Sort(took)
-		s.P99 = took[len(took)*99/100]
+	if len(durations) > 0 {
+		slices.Sort(durations)
+		s.P99 = durations[len(durations)*99/100]
 	}
 	if span, ok := notes.Phase(history.PhaseLoad); ok && span.To > span.From {
 		s.Rate = float64(s.OK-canaryReads) / (span.To - span.From).Seconds()

@@ -13,18 +13,18 @@ import (
 
 // Runs that differ only in randomized settings belong to one test case. Runs with different explicit settings do not.
 func TestRandomizedSettingsDoNotSplitTestCases(t *testing.T) {
-	cell := func(drawn []string, flag string, nodes ...string) string {
+	cell := func(randomized []string, flag string, nodes ...string) string {
 		b := reportstest.NewBuilder(t)
 		b.Note(history.Controller, history.FTest, "", history.Test{
-			Version: 1, Target: "raft", Nodes: nodes, Options: map[string]string{"target-flag": flag}, Drawn: drawn,
+			Version: 1, Target: "raft", Nodes: nodes, Options: map[string]string{"target-flag": flag}, Randomized: randomized,
 		})
-		return reports.Found{Summary: reports.Run{History: &b.History}.Summarize()}.Cell()
+		return reports.Found{Summary: reports.Run{History: &b.History}.Summarize()}.TestCaseKey()
 	}
-	drawn := []string{"nodes", "target-flag"}
-	require.Equal(t, cell(drawn, "election=1s", "n1", "n2", "n3"), cell(drawn, "election=2s", "n1", "n2", "n3", "n4", "n5"))
+	randomized := []string{"nodes", "target-flag"}
+	require.Equal(t, cell(randomized, "election=1s", "n1", "n2", "n3"), cell(randomized, "election=2s", "n1", "n2", "n3", "n4", "n5"))
 	require.NotEqual(t, cell(nil, "election=1s", "n1"), cell(nil, "election=2s", "n1"))
 	require.NotEqual(t, cell(nil, "election=1s", "n1"), cell(nil, "election=1s", "n1", "n2"))
-	require.NotEqual(t, cell(drawn, "", "n1"), cell(nil, "", "n1"))
+	require.NotEqual(t, cell(randomized, "", "n1"), cell(nil, "", "n1"))
 }
 
 func TestVariant(t *testing.T) {
@@ -39,7 +39,7 @@ func TestVariant(t *testing.T) {
 		{"old", history.Test{Options: options{"sync": "always", "tls": "true", "nodes": "3"}}, "tls=true sync=always"},
 		{"old defaults", history.Test{Options: options{"wait": "0", "rules": "bully", "decrees": "multi"}}, ""},
 		{"old and turned off", history.Test{Options: options{"fencing": "false", "tls": "false"}}, "fencing=false"},
-		{"old and randomized", history.Test{Options: options{"speed": "4"}, Drawn: []string{"speed"}}, ""},
+		{"old and randomized", history.Test{Options: options{"speed": "4"}, Randomized: []string{"speed"}}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.test.Version = 1

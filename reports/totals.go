@@ -135,14 +135,14 @@ func (t *Totals) addFaults(faults []history.Fault) {
 		if !f.Confirmed || f.Maintenance() {
 			continue
 		}
-		partitions := len(f.Took.Cut)+len(f.Took.Unplugged) > 0
+		partitions := len(f.Impact.Cut)+len(f.Impact.Unplugged) > 0
 		if partitions {
 			t.Partitions++
 		}
 		switch {
-		case len(f.Took.Unsynced) > 0:
+		case len(f.Impact.Unsynced) > 0:
 			t.PowerFailures++
-		case len(f.Took.Killed) > len(f.Took.Stopped):
+		case len(f.Impact.Killed) > len(f.Impact.Stopped):
 			t.Crashes++
 		case !partitions && !f.Acknowledged:
 			family, _, _ := strings.Cut(f.F, ":")

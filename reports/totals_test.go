@@ -64,12 +64,12 @@ func TestFaultsAreCountedByTheirImpact(t *testing.T) {
 	cut := []history.Link{{From: "n1", To: "n2"}}
 	var got Totals
 	got.addFaults([]history.Fault{
-		{F: "partition:isolate", Confirmed: true, Took: history.Impact{Cut: cut}},
-		{F: "partition:isolate", Took: history.Impact{Cut: cut}},
-		{F: "failpoint:crash", Confirmed: true, Took: history.Impact{Killed: n1}},
-		{F: "deep", Confirmed: true, Took: history.Impact{Killed: n1, Cut: cut}},
-		{F: "power", Confirmed: true, Took: history.Impact{Killed: n1, Unsynced: n1}},
-		{F: "pause:short", Confirmed: true, Took: history.Impact{Paused: n1}},
+		{F: "partition:isolate", Confirmed: true, Impact: history.Impact{Cut: cut}},
+		{F: "partition:isolate", Impact: history.Impact{Cut: cut}},
+		{F: "failpoint:crash", Confirmed: true, Impact: history.Impact{Killed: n1}},
+		{F: "deep", Confirmed: true, Impact: history.Impact{Killed: n1, Cut: cut}},
+		{F: "power", Confirmed: true, Impact: history.Impact{Killed: n1, Unsynced: n1}},
+		{F: "pause:short", Confirmed: true, Impact: history.Impact{Paused: n1}},
 		{F: "move-leader", Confirmed: true},
 		{F: "request", Confirmed: true, Acknowledged: true},
 	})

@@ -188,7 +188,7 @@ func (w *storeMix) newGenerator(r *rand.Rand, t workload.Turn) kvGenerator {
 		for _, kv := range answer.KVs {
 			d.Revision = max(d.Revision, kv.Mod)
 		}
-		d.Seen = slices.DeleteFunc(answer.KVs, isStandingKey)
+		d.Seen = slices.DeleteFunc(answer.KVs, isWaiterKey)
 	}
 	return d
 }

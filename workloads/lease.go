@@ -152,8 +152,8 @@ func heldBy(t workload.Turn, key string) (value uint64, ok bool) {
 	if value, err := strconv.ParseUint(string(seen), 10, 64); err == nil {
 		return value, true
 	}
-	var said granted
-	return said.Lease, json.Unmarshal(seen, &said) == nil && said.Lease > 0
+	var reported granted
+	return reported.Lease, json.Unmarshal(seen, &reported) == nil && reported.Lease > 0
 }
 
 func number(n uint64) json.RawMessage { return json.RawMessage(strconv.FormatUint(n, 10)) }

@@ -304,19 +304,19 @@ func addressOf(p node.Placement, companion, port string) string {
 	return ""
 }
 
-// Heed implements [harness.CompanionStarter].
-func (w *tenures) Heed(line []byte, at func(monotonic int64) time.Duration) (string, json.RawMessage, bool) {
-	var said struct {
+// ParseOutput implements [harness.CompanionStarter].
+func (w *tenures) ParseOutput(line []byte, at func(monotonic int64) time.Duration) (string, json.RawMessage, bool) {
+	var decoded struct {
 		Guarded *history.Guarded `json:"guarded"`
 		Lost    *holder.Lost     `json:"lost"`
 	}
-	if json.Unmarshal(line, &said) != nil {
+	if json.Unmarshal(line, &decoded) != nil {
 		return "", nil, false
 	}
-	if said.Guarded != nil {
-		return history.FGuarded, mustJSON(said.Guarded), true
+	if decoded.Guarded != nil {
+		return history.FGuarded, mustJSON(decoded.Guarded), true
 	}
-	if l := said.Lost; l != nil {
+	if l := decoded.Lost; l != nil {
 		lost := history.Lost{Process: l.Process, Lock: l.Lock, Token: l.Token, At: at(l.Monotonic)}
 		return history.FLost, mustJSON(lost), true
 	}

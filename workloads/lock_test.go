@@ -116,18 +116,18 @@ func TestCompanionOutputBecomesNotes(t *testing.T) {
 	w, err := NewLock(DefaultTenures())
 	require.NoError(t, err)
 	at := func(monotonic int64) time.Duration { return time.Duration(monotonic - 100) }
-	heed := w.(harness.CompanionStarter).Heed
-	f, note, ok := heed([]byte(`{"lost":{"process":3,"lock":"lock-1","token":7,"monotonic_ns":350}}`), at)
+	parse := w.(harness.CompanionStarter).ParseOutput
+	f, note, ok := parse([]byte(`{"lost":{"process":3,"lock":"lock-1","token":7,"monotonic_ns":350}}`), at)
 	require.True(t, ok)
 	require.Equal(t, history.FLost, f)
 	require.JSONEq(t, `{"process":3,"lock":"lock-1","token":7,"at_ns":250}`, string(note))
 	line := `{"guarded":{"seq":1,"process":3,"lock":"lock-1","token":7,"highest":0,"value":5,"accepted":true}}`
-	f, note, ok = heed([]byte(line), at)
+	f, note, ok = parse([]byte(line), at)
 	require.True(t, ok)
 	require.Equal(t, history.FGuarded, f)
 	require.JSONEq(t, line, string(bytes.Join([][]byte{[]byte(`{"guarded":`), note, []byte(`}`)}, nil)))
 	for _, other := range []string{"", "panic: oh dear", `{"level":"info"}`, `7`} {
-		_, _, ok = heed([]byte(other), at)
+		_, _, ok = parse([]byte(other), at)
 		require.False(t, ok, other)
 	}
 }

@@ -142,7 +142,7 @@ func (w *waits) Invoke(ctx context.Context, c target.Client, call workload.Call)
 }
 
 func awaitChange(ctx context.Context, store Waiter, key string, a history.Awaited) (history.Woken, error) {
-	if local, ok := store.(LocalWaiter); ok && strings.HasPrefix(key, standingWaitPrefix) {
+	if local, ok := store.(LocalWaiter); ok && strings.HasPrefix(key, waiterPrefix) {
 		return awaitLocally(ctx, local, key, a)
 	}
 	patience := time.Duration(a.Patience) * time.Millisecond

@@ -77,7 +77,7 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		rest.Why = why
 	}
 	out := Combine(rest, counted...)
-	out.Checker, out.Took, out.Tolerated, out.parts, out.rest = r.Checker, r.Took, tolerated, nil, nil
+	out.Checker, out.Elapsed, out.Tolerated, out.parts, out.rest = r.Checker, r.Elapsed, tolerated, nil, nil
 	switch stopped := slices.ContainsFunc(r.parts, func(v Violation) bool { return !v.Continued }); {
 	case out.Verdict != Invalid:
 	case stopped:
@@ -106,7 +106,7 @@ func checkSafely(ctx context.Context, name string, c Checker, h *history.History
 			r = Unknownf("the checker crashed: %v", p).Because(InternalError)
 			r.Attach = Attach(KindText, string(debug.Stack()))
 		}
-		r.Checker, r.Took = name, time.Since(start)
+		r.Checker, r.Elapsed = name, time.Since(start)
 	}()
 	if err := ctx.Err(); err != nil {
 		return Unknownf("not checked: %v", err)

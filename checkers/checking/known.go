@@ -152,7 +152,7 @@ func exceeded(h *history.History, b *history.KnownBug, findings []Finding, tally
 // sampled reports whether the history lacks some alarms of a node that has a finding.
 func sampled(h *history.History, f Finding) bool {
 	all := append([]occurrence{f.occurrence()}, f.others...)
-	return slices.ContainsFunc(h.Notes().Gaps, func(g history.Said[history.Gap]) bool {
+	return slices.ContainsFunc(h.Notes().Gaps, func(g history.Observed[history.Gap]) bool {
 		ofNode := func(o occurrence) bool { return o.node == g.Node }
 		return g.What.In == history.GapInAlarms && slices.ContainsFunc(all, ofNode)
 	})

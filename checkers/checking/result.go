@@ -89,7 +89,7 @@ type Result struct {
 	// lack them. In Go, [Result.Violations] handles that case.
 	Findings []Finding     `json:"findings,omitempty"`
 	Attach   []Attachment  `json:"attach,omitempty"` // evidence for the report to draw
-	Took     time.Duration `json:"took_ns"`          // the duration of the check
+	Elapsed  time.Duration `json:"took_ns"`          // the duration of the check
 	// Tolerated are violations that match known bugs, and so do not affect the verdict.
 	Tolerated []Finding `json:"tolerated,omitempty"`
 	// AnsweredRightly has the signatures of known wrong answers whose requests got the right answer at least once.

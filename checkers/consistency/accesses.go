@@ -111,16 +111,16 @@ func (c access) last() int {
 
 // effective reports for each access whether it certainly took effect: it succeeded, or one that did saw its value. It
 // returns a violation instead if such an access saw a value that no write can have stored.
-func (a *accesses) effective() (took []bool, violation *checking.Result) {
-	took = make([]bool, len(a.all))
+func (a *accesses) effective() (applied []bool, violation *checking.Result) {
+	applied = make([]bool, len(a.all))
 	for first := range a.all {
 		if a.all[first].Kind() != history.OK {
 			continue
 		}
 		seen := a.all[first].End()
-		for i := first; !took[i]; { // follows indeterminate compare-and-sets back
+		for i := first; !applied[i]; { // follows indeterminate compare-and-sets back
 			c := a.all[i]
-			took[i] = true
+			applied[i] = true
 			if c.saw == none || a.versions[c.saw].value == "" {
 				break
 			}
@@ -135,7 +135,7 @@ func (a *accesses) effective() (took []bool, violation *checking.Result) {
 			}
 		}
 	}
-	return took, nil
+	return applied, nil
 }
 
 // violation returns the result that some accesses prove. The last of them is the culprit.

@@ -60,31 +60,32 @@ func awaitedValuesOf(b *budget.Budget, h *history.History, changes map[string]sh
 }
 
 // check returns a violation if a wait returned a wrong value.
-func (all awaitedValues) check(wait history.Call, said history.Woken) (r checking.Result, wrong bool) {
-	if said.Value == "" {
+func (all awaitedValues) check(wait history.Call, reported history.Woken) (r checking.Result, wrong bool) {
+	if reported.Value == "" {
 		return r, false
 	}
-	id := keyVersion{wait.Key(), said.Version}
-	first := cmp.Or(all.versions[id], shownValue{wait, said.Value})
+	id := keyVersion{wait.Key(), reported.Version}
+	first := cmp.Or(all.versions[id], shownValue{wait, reported.Value})
 	all.versions[id] = first
-	write, written := all.writes[keyValue{wait.Key(), said.Value}]
+	write, written := all.writes[keyValue{wait.Key(), reported.Value}]
 	shown := all.changes[wait.Key()]
-	newer := sort.Search(len(shown), func(i int) bool { return shown[i].highest > said.Version })
+	newer := sort.Search(len(shown), func(i int) bool { return shown[i].highest > reported.Version })
 	switch {
-	case !said.Local && newer < len(shown) && shown[newer].Precedes(wait):
+	case !reported.Local && newer < len(shown) && shown[newer].Precedes(wait):
 		return all.invalid(checking.StaleRead, fmt.Sprintf("version %d had been seen at %s", shown[newer].highest,
-			prose.Seconds(shown[newer].End())), said, shown[newer].Call, wait), true
-	case first.value != said.Value:
-		return all.invalid(checking.WrongAnswer, "another answer has "+prose.Quote(first.value)+" at that version", said,
+			prose.Seconds(shown[newer].End())), reported, shown[newer].Call, wait), true
+	case first.value != reported.Value:
+		return all.invalid(checking.WrongAnswer, "another answer has "+prose.Quote(first.value)+" at that version", reported,
 			first.by, wait), true
 	case !written || write.Begin() > wait.End(): // null too: clients wait only for existing keys, and delete none
-		return all.invalid(checking.PhantomValue, "no write of that value can have taken effect by then", said, wait), true
+		return all.invalid(checking.PhantomValue, "no write of that value can have taken effect by then",
+			reported, wait), true
 	}
 	return r, false
 }
 
 // invalid returns the result for a proof whose last call is the wait.
-func (all awaitedValues) invalid(anomaly, but string, said history.Woken, proof ...history.Call) checking.Result {
+func (all awaitedValues) invalid(anomaly, but string, reported history.Woken, proof ...history.Call) checking.Result {
 	wait := proof[len(proof)-1]
 	t := checking.Timeline{Key: foreign.Clip(wait.Key(), prose.MaxText), About: "of a wait that returned a wrong value"}
 	t.Whole = all.h.Len()
@@ -92,7 +93,8 @@ func (all awaitedValues) invalid(anomaly, but string, said history.Woken, proof 
 		t.Add(all.h.Op(c.Index()), c.F())
 	}
 	r := t.Result(anomaly, "", fmt.Sprintf("%s answered a wait for %s with %s at version %d at %s, but %s",
-		prose.Quote(wait.Node()), prose.Key(wait.Key()), prose.Quote(said.Value), said.Version, prose.Seconds(wait.End()),
+		prose.Quote(wait.Node()), prose.Key(wait.Key()), prose.Quote(reported.Value), reported.Version,
+		prose.Seconds(wait.End()),
 		but))
 	slices.Sort(r.Ops)
 	return checkutil.WithCaveat(all.h, r)

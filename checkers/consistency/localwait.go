@@ -23,12 +23,12 @@ type nodeKey struct{ node, key string }
 func localAnswersOf(b *budget.Budget, h *history.History) localAnswers {
 	all := localAnswers{}
 	for c := range checkutil.Budgeted(b, 0, h.Calls()) {
-		var said history.Woken
-		answered := c.F() == await && c.Kind() == history.OK && json.Unmarshal(c.Answer().Text(), &said) == nil
-		if answered && said.Local && said.Woken {
+		var reported history.Woken
+		answered := c.F() == await && c.Kind() == history.OK && json.Unmarshal(c.Answer().Text(), &reported) == nil
+		if answered && reported.Local && reported.Woken {
 			b.Reserve(checkutil.CallBytes)
 			id := nodeKey{c.Node(), c.Key()}
-			all[id] = append(all[id], shownChange{c, said.Version})
+			all[id] = append(all[id], shownChange{c, reported.Version})
 		}
 	}
 	return all

@@ -39,7 +39,7 @@ func (k *keyHistory) recorded(h *history.History) classify.Key {
 	key.Nodes = len(notes.MembersAt(0))
 	key.Restarts = make(map[string][]int64)
 	for _, f := range notes.Faults {
-		for _, n := range slices.Concat(f.Took.Killed, f.Took.Version) {
+		for _, n := range slices.Concat(f.Impact.Killed, f.Impact.Version) {
 			key.Restarts[n] = append(key.Restarts[n], int64(f.Began), int64(f.Healed))
 		}
 	}

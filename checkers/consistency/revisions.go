@@ -80,7 +80,7 @@ func replayCoverage(r *replay.Replay) checking.Result {
 	}
 	why := fmt.Sprintf("%s of the store match the changes that clients requested (%d of them indeterminate), and each of "+
 		"%s matches the state at its revision",
-		prose.Count(r.Counts.Changes, "revision"), r.Doubts, prose.Count(r.Counts.Calls, "answer"))
+		prose.Count(r.Counts.Changes, "revision"), r.Indeterminate, prose.Count(r.Counts.Calls, "answer"))
 	tally := checking.NewTally(r.Counts.Calls, "call", r.Excused)
 	if r.Skipped > 0 {
 		return tally.WithUndecided(int(r.Skipped)).Unknownf("%s", skippedClause(r)).Because(checking.TestedTooLittle)

@@ -54,8 +54,8 @@ func (session) check(b *budget.Budget, h *history.History) checking.Result {
 	seen := map[string][]sight{} // by key
 	var reads []history.Call
 	for op := range checkutil.Budgeted(b, 2*checkutil.CallBytes, h.Calls()) {
-		now, told := logicalTimeOf(op)
-		if op.Kind() != history.OK || !told || notes.Lasts(op.F()) {
+		now, reported := logicalTimeOf(op)
+		if op.Kind() != history.OK || !reported || notes.Lasts(op.F()) {
 			continue
 		}
 		seen[now.key] = append(seen[now.key], sight{now.at, op.End()})

@@ -145,7 +145,9 @@ func (c initialHint) Check(ctx context.Context, h *history.History) checking.Res
 
 	ctx, stop := context.WithTimeout(ctx, min(maxClassify, c.Time-time.Since(start)))
 	defer stop()
-	o := checking.Options{Time: c.Time, Memory: c.Memory, Engine: checking.AutoEngine, ConsistencyModel: c.ConsistencyModel}
+	o := checking.Options{
+		Time: c.Time, Memory: c.Memory, Engine: checking.AutoEngine, ConsistencyModel: c.ConsistencyModel,
+	}
 	tried := map[string]bool{}
 	for _, found := range foundValues(h, t) {
 		text, ok := canonical.Of(history.ValueOf(found))

@@ -50,27 +50,27 @@ func (wakeup) check(b *budget.Budget, h *history.History) checking.Result {
 			continue
 		}
 		var asked history.Awaited
-		var said history.Woken
-		err := errors.Join(json.Unmarshal(op.Asked().Text(), &asked), json.Unmarshal(op.Answer().Text(), &said))
+		var reported history.Woken
+		err := errors.Join(json.Unmarshal(op.Asked().Text(), &asked), json.Unmarshal(op.Answer().Text(), &reported))
 		if err != nil {
 			return checking.Unknownf("event %d is not a valid wait: %s", op.Index(), prose.Printable(err.Error())).
 				Because(checking.MalformedHistory)
 		}
 		waits++
-		if r, wrong := values.check(op, said); wrong {
+		if r, wrong := values.check(op, reported); wrong {
 			return r
 		}
 		shown := changes[op.Key()].after(asked.Version, op.End())
-		if said.Woken && (len(shown) == 0 || shown[0].End() > op.Begin()) {
+		if reported.Woken && (len(shown) == 0 || shown[0].End() > op.Begin()) {
 			woken++
 		}
 		var miss miss
 		var missed bool
-		if said.Local {
+		if reported.Local {
 			miss, missed = local.miss(excuses, op, asked)
-		} else if !said.Woken && len(shown) > 0 {
+		} else if !reported.Woken && len(shown) > 0 {
 			b.Step(len(shown))
-			miss, missed = unexcusedMiss(excuses, op, asked, said, shown)
+			miss, missed = unexcusedMiss(excuses, op, asked, reported, shown)
 		}
 		if !missed {
 			continue
@@ -104,7 +104,7 @@ type miss struct {
 
 // unexcusedMiss reports whether a wait that was not woken should have been. shown are the answers that show a change.
 func unexcusedMiss(
-	excuses *excuse.Ledger, wait history.Call, asked history.Awaited, said history.Woken, shown shownChanges,
+	excuses *excuse.Ledger, wait history.Call, asked history.Awaited, reported history.Woken, shown shownChanges,
 ) (m miss, missed bool) {
 	node, gaveUp := wait.Node(), min(wait.Begin()+time.Duration(asked.Patience)*time.Millisecond, wait.End())
 	from := func(c shownChange) time.Duration { return max(c.End(), wait.Begin()) }
@@ -116,7 +116,7 @@ func unexcusedMiss(
 	// notification may come through any member.
 	rule, leader := excuse.AnyFault, excuses.LeaderAt(wait.Begin())
 	mayLag := excuses.AnyFaultRecent(wait.Begin(), gaveUp)
-	if said.Version > 0 && leader != "" {
+	if reported.Version > 0 && leader != "" {
 		rule = excuse.NodeFault
 		mayLag = excuses.Covers(excuse.RecentFault, node, wait.Begin(), gaveUp)
 	}

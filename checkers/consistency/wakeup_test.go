@@ -56,7 +56,7 @@ func TestWakeup(t *testing.T) {
 
 // A wait that overlaps an election is not checked, because the node may have asked a deposed leader.
 func TestElected(t *testing.T) {
-	notes := &history.Notes{Claims: []history.Said[history.Claim]{{At: 10 * time.Second}}}
+	notes := &history.Notes{Claims: []history.Observed[history.Claim]{{At: 10 * time.Second}}}
 	wait := checktest.Call{F: "await", Key: "k", Input: `{"version":1,"patience_ms":3000}`, Output: `{"woken":false}`, Start: 0, End: 3010, Kind: checktest.OK}
 	changed := checktest.Call{F: "read", Key: "k", Output: "2", Start: 900, End: 1000, Kind: checktest.OK, Version: 2}
 	h := checktest.HistoryOf(t, wait, changed)
@@ -82,7 +82,7 @@ func TestFaultsThatExcuseAStoreTimedWait(t *testing.T) {
 	cut := history.Impact{Cut: history.Link{From: "n1", To: "n2"}.Both()}
 	for _, tt := range []struct {
 		name, answer, leader string
-		took                 history.Impact
+		impact               history.Impact
 		want                 checking.Verdict
 	}{
 		{"partition", `{"woken":false,"version":1}`, "n2", cut, checking.Invalid},
@@ -97,9 +97,9 @@ func TestFaultsThatExcuseAStoreTimedWait(t *testing.T) {
 			h := checktest.HistoryOf(t,
 				checktest.Call{F: "await", Key: "k", Input: `{"version":1,"patience_ms":3000}`, Output: tt.answer, Start: 4000, End: 7010, Kind: checktest.OK},
 				checktest.Call{F: "read", Key: "k", Output: "2", Start: 4900, End: 5000, Kind: checktest.OK, Version: 2})
-			h.Notes().Faults = []history.Fault{{Began: 5 * time.Second, Healed: 7 * time.Second, Took: tt.took}}
+			h.Notes().Faults = []history.Fault{{Began: 5 * time.Second, Healed: 7 * time.Second, Impact: tt.impact}}
 			if tt.leader != "" {
-				h.Notes().Claims = []history.Said[history.Claim]{{At: time.Second, Node: tt.leader}}
+				h.Notes().Claims = []history.Observed[history.Claim]{{At: time.Second, Node: tt.leader}}
 			}
 			r := checktest.Check(t, "wakeup", h)
 			require.Equal(t, tt.want, r.Verdict, r.Why)
@@ -162,23 +162,23 @@ func TestLocalWaits(t *testing.T) {
 	shown := wait(1990, 2000, woken)
 	n1, n2 := []string{"n1"}, []string{"n2"}
 	fault := func(from, to time.Duration, impact history.Impact) func(*history.Notes) {
-		return func(n *history.Notes) { n.Faults = []history.Fault{{Began: from, Healed: to, Took: impact}} }
+		return func(n *history.Notes) { n.Faults = []history.Fault{{Began: from, Healed: to, Impact: impact}} }
 	}
 	paused := fault(3*s, 6*s, history.Impact{Down: n1, Paused: n1})
 	maintenance := func(n *history.Notes) {
 		fault(s, 6*s, history.Impact{})(n)
 		n.Faults[0].Orderly = new(true)
 	}
-	elected := func(n *history.Notes) { n.Claims = []history.Said[history.Claim]{{At: 3 * s, Node: "n2"}} }
+	elected := func(n *history.Notes) { n.Claims = []history.Observed[history.Claim]{{At: 3 * s, Node: "n2"}} }
 	starved := func(n *history.Notes) { n.Machine = &history.Machine{Ours: 0.4, Others: 0.6} }
 	cut := func(from string) func(*history.Notes) {
 		return fault(s/2, s, history.Impact{Cut: history.Link{From: from, To: "n1"}.Both()})
 	}
 
 	for name, tt := range map[string]struct {
-		standing, other checktest.Call
-		notes           func(*history.Notes)
-		want            checking.Verdict
+		waiting, other checktest.Call
+		notes          func(*history.Notes)
+		want           checking.Verdict
 	}{
 		"just in time":            {wait(100, 3999, woken), shown, nil, checking.Valid},
 		"late":                    {wait(100, 4000, woken), shown, nil, checking.Invalid},
@@ -197,7 +197,7 @@ func TestLocalWaits(t *testing.T) {
 		"a starved machine":       {wait(100, 9000, silent), shown, starved, checking.Unknown},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := checktest.HistoryOf(t, tt.standing, tt.other)
+			h := checktest.HistoryOf(t, tt.waiting, tt.other)
 			if tt.notes != nil {
 				tt.notes(h.Notes())
 			}

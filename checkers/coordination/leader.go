@@ -35,7 +35,7 @@ func (c leader) Check(ctx context.Context, h *history.History) checking.Result {
 }
 
 // termChanged reports whether nodes reported more than one term.
-func termChanged(statuses []history.Said[history.Status]) bool {
+func termChanged(statuses []history.Observed[history.Status]) bool {
 	terms := map[uint64]bool{}
 	for _, s := range statuses {
 		if s.What.Leader != "" {
@@ -64,7 +64,7 @@ func (leader) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 		groupOf := checkutil.RaftGroupOf(notes)
 		for _, node := range notes.Test.Nodes {
-			elsewhere := func(c history.Said[history.Claim]) bool { return groupOf(c.Node) != groupOf(node) }
+			elsewhere := func(c history.Observed[history.Claim]) bool { return groupOf(c.Node) != groupOf(node) }
 			group := history.Notes{Claims: slices.DeleteFunc(slices.Clone(notes.Claims), elsewhere)}
 			if r := checkClaims(b, &group); r.Verdict == checking.Invalid {
 				return unlessGroupsUnseen(b, notes, r, notes.Test.MajorityServes || len(notes.Messages) > 0)
@@ -96,17 +96,17 @@ func unlessGroupsUnseen(b *budget.Budget, notes *history.Notes, r checking.Resul
 // mayStartLaterGroups reports whether a node has started two Raft groups without a recorded end of its process between.
 func mayStartLaterGroups(notes *history.Notes) bool {
 	last := map[string]time.Duration{}
-	for _, told := range notes.Told {
-		if told.What.What != history.ToldStarted {
+	for _, step := range notes.LoggedSteps {
+		if step.What.What != history.StepStarted {
 			continue
 		}
-		before, again := last[told.Node]
-		last[told.Node] = told.At
+		before, again := last[step.Node]
+		last[step.Node] = step.At
 		killed := func(f history.Fault) bool {
-			return slices.Contains(f.Took.Killed, told.Node) && f.Began <= told.At && before <= max(f.Began, f.InForce)
+			return slices.Contains(f.Impact.Killed, step.Node) && f.Began <= step.At && before <= max(f.Began, f.InForce)
 		}
-		exited := func(e history.Said[history.Exit]) bool {
-			return e.Node == told.Node && before <= e.At && e.At <= told.At
+		exited := func(e history.Observed[history.Exit]) bool {
+			return e.Node == step.Node && before <= e.At && e.At <= step.At
 		}
 		ended := slices.ContainsFunc(notes.Faults, killed) ||
 			slices.ContainsFunc(slices.Concat(notes.Exits, notes.EarlyExits), exited)
@@ -121,7 +121,7 @@ func mayStartLaterGroups(notes *history.Notes) bool {
 func severalGroups(notes *history.Notes) bool {
 	firstRestart := history.Never
 	for _, f := range notes.Faults {
-		if len(f.Took.Killed)+len(f.Took.Stopped) > 0 {
+		if len(f.Impact.Killed)+len(f.Impact.Stopped) > 0 {
 			firstRestart = min(firstRestart, f.Began)
 		}
 	}
@@ -133,9 +133,9 @@ func severalGroups(notes *history.Notes) bool {
 	for _, exit := range notes.EarlyExits {
 		groups[exit.Node]--
 	}
-	for _, told := range notes.Told {
-		if told.What.What == history.ToldStarted && told.At < firstRestart {
-			groups[told.Node]++
+	for _, step := range notes.LoggedSteps {
+		if step.What.What == history.StepStarted && step.At < firstRestart {
+			groups[step.Node]++
 		}
 	}
 	return slices.ContainsFunc(notes.Test.Nodes, func(node string) bool { return groups[node] > 1 })
@@ -143,7 +143,7 @@ func severalGroups(notes *history.Notes) bool {
 
 func checkClaims(b *budget.Budget, notes *history.Notes) checking.Result {
 	terms := make(map[uint64][]Claim) // normally one claim per term
-	if said := len(notes.Claims) + len(notes.Statuses); b.Step(said) && b.Reserve(said*checkutil.NoteBytes) {
+	if reported := len(notes.Claims) + len(notes.Statuses); b.Step(reported) && b.Reserve(reported*checkutil.NoteBytes) {
 		addClaims(terms, notes.Claims)
 		addClaims(terms, byStatus(notes.Statuses))
 	}
@@ -218,7 +218,7 @@ func undecidedTerms(claims map[uint64][]Claim, missing []statusNote) checking.Re
 // with the member that leads. Their elections have one candidate and no timeout, so they test less than others.
 func transfers(notes *history.Notes) (injected, final int) {
 	for _, f := range notes.Faults {
-		if f.Confirmed && f.Took.Transfer {
+		if f.Confirmed && f.Impact.Transfer {
 			injected++
 		}
 	}
@@ -243,22 +243,22 @@ func doubleLeader(claims []Claim) checking.Finding {
 }
 
 // byStatus returns the claims implied by statuses in which a node reports that it leads a definite term.
-func byStatus(statuses []history.Said[history.Status]) (said []history.Said[history.Claim]) {
+func byStatus(statuses []history.Observed[history.Status]) (observed []history.Observed[history.Claim]) {
 	for i := range statuses {
 		s := &statuses[i]
 		if s.What.Role == "leader" && s.What.Term > 0 && !s.What.Vague {
 			claim := history.Claim{Term: s.What.Term, Source: "status"}
-			said = append(said, history.Said[history.Claim]{Index: s.Index, At: s.At, Node: s.Node, What: claim})
+			observed = append(observed, history.Observed[history.Claim]{Index: s.Index, At: s.At, Node: s.Node, What: claim})
 		}
 	}
-	return said
+	return observed
 }
 
 // addClaims adds each node's best claim to each term. It prefers the node's log to its status, and then the earliest.
-func addClaims(terms map[uint64][]Claim, said []history.Said[history.Claim]) {
+func addClaims(terms map[uint64][]Claim, observed []history.Observed[history.Claim]) {
 	last := Claim{}
-	for i := range said {
-		c := &said[i]
+	for i := range observed {
+		c := &observed[i]
 		if c.What.Term == last.Term && c.Node == last.Node && (last.Source == "log" || c.What.Source == last.Source) {
 			continue // a repetition
 		}
@@ -278,19 +278,19 @@ func sortedClaims(list []Claim) []Claim {
 }
 
 func describeClaims(term uint64, claims []Claim) string {
-	said := make([]string, len(claims))
+	reported := make([]string, len(claims))
 	for i, c := range claims {
-		said[i] = fmt.Sprintf("%s (by its %s, at %s)", prose.Quote(c.Node), c.Source, prose.Seconds(c.At))
+		reported[i] = fmt.Sprintf("%s (by its %s, at %s)", prose.Quote(c.Node), c.Source, prose.Seconds(c.At))
 	}
 	number := "two"
-	if len(said) > 2 {
-		number = fmt.Sprint(len(said))
+	if len(reported) > 2 {
+		number = fmt.Sprint(len(reported))
 	}
-	return fmt.Sprintf("term %d has %s leaders: %s", term, number, strings.Join(said, " and "))
+	return fmt.Sprintf("term %d has %s leaders: %s", term, number, strings.Join(reported, " and "))
 }
 
 // Elections returns the claims that raised the highest term, except the first.
-func Elections(notes *history.Notes) (won []history.Said[history.Claim]) {
+func Elections(notes *history.Notes) (won []history.Observed[history.Claim]) {
 	highest := uint64(0)
 	for _, c := range notes.Claims {
 		if c.What.Term > highest {

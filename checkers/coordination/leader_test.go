@@ -42,7 +42,7 @@ func TestImpliedClaims(t *testing.T) {
 		})
 		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLaunch)
 		for range c.starts {
-			checktest.AddNote(t, h, 1, history.Observer, history.FTold, "n1", history.Told{What: history.ToldStarted})
+			checktest.AddNote(t, h, 1, history.Observer, history.FStep, "n1", history.Step{What: history.StepStarted})
 		}
 		for range c.earlyExits {
 			checktest.AddNote(t, h, 1, history.Observer, history.FEarlyExit, "n1", history.Exit{})
@@ -176,7 +176,7 @@ func TestImpliedClaimsWithoutMessages(t *testing.T) {
 		}
 		for i, e := range c.elections {
 			term := uint64(i + 2)
-			observe(history.FTold, e.candidates, history.Told{What: history.ToldCandidate, Term: term})
+			observe(history.FStep, e.candidates, history.Step{What: history.StepCandidate, Term: term})
 			observe(history.FClaim, e.winners, history.Claim{Term: term, Source: "log"})
 			observe(history.FStatus, e.followers,
 				history.Status{Role: "follower", Term: term, Leader: e.winners[0], Vague: !c.exact})
@@ -194,15 +194,15 @@ func TestImpliedClaimsWithoutMessages(t *testing.T) {
 }
 
 func TestAGroupThatStartsAfterAKill(t *testing.T) {
-	kill := history.Fault{Began: 10, InForce: 11, Healed: 20, Took: history.Impact{Killed: []string{"n1"}}}
+	kill := history.Fault{Began: 10, InForce: 11, Healed: 20, Impact: history.Impact{Killed: []string{"n1"}}}
 	for _, c := range []struct {
 		starts []time.Duration
 		want   bool
 	}{{[]time.Duration{1, 21}, false}, {[]time.Duration{1, 19, 25}, true}} {
 		notes := &history.Notes{Faults: []history.Fault{kill}}
 		for _, at := range c.starts {
-			notes.Told = append(notes.Told,
-				history.Said[history.Told]{At: at, Node: "n1", What: history.Told{What: history.ToldStarted}})
+			notes.LoggedSteps = append(notes.LoggedSteps,
+				history.Observed[history.Step]{At: at, Node: "n1", What: history.Step{What: history.StepStarted}})
 		}
 		require.Equal(t, c.want, mayStartLaterGroups(notes), c.starts)
 	}

@@ -199,17 +199,18 @@ func leasesOf(b *budget.Budget, h *history.History) ([]*grantedLease, error) {
 		case op.Return.Kind == history.Info:
 			l.indeterminate = true
 		case op.Return.Kind == history.OK:
-			said, err := history.Strictly[struct {
+			decoded, err := history.Strictly[struct {
 				Lease uint64 `json:"lease"`
 				TTL   int64  `json:"ttl_ms"`
 			}](op.Return.Value, "lease", "ttl_ms")
-			if err == nil && (said.Lease != value || said.TTL < 0 || said.TTL > int64(history.Never/time.Millisecond)/2) {
-				err = fmt.Errorf("unexpected lease %d with a TTL of %d ms", said.Lease, said.TTL)
+			const maxTTL = int64(history.Never/time.Millisecond) / 2
+			if err == nil && (decoded.Lease != value || decoded.TTL < 0 || decoded.TTL > maxTTL) {
+				err = fmt.Errorf("unexpected lease %d with a TTL of %d ms", decoded.Lease, decoded.TTL)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("event %d: the answer to %s: %w", op.Return.Index, op.Call.F, err)
 			}
-			e := extension{op, time.Duration(said.TTL) * time.Millisecond}
+			e := extension{op, time.Duration(decoded.TTL) * time.Millisecond}
 			if op.Call.F == "grant" {
 				l.ttl = e.ttl
 			}

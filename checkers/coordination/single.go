@@ -37,10 +37,12 @@ func (single) check(b *budget.Budget, h *history.History) checking.Result {
 		return checking.Result{Reason: checking.NotServing,
 			Why: "the cluster never served, and several nodes may lead before it does"}
 	}
-	type reign struct{ first, last history.Said[history.Status] }
+	type reign struct {
+		first, last history.Observed[history.Status]
+	}
 	var reigns []reign
 	open := make(map[string]int) // by node: the index of its current reign
-	var leads []history.Said[history.Status]
+	var leads []history.Observed[history.Status]
 	excuses := excuse.For(h)
 	for s := range checkutil.Budgeted(b, 2*checkutil.NoteBytes, slices.Values(notes.Statuses)) {
 		i, reigning := open[s.Node]
@@ -92,7 +94,7 @@ func (single) check(b *budget.Budget, h *history.History) checking.Result {
 }
 
 // leadersAtOnce returns the finding for a claim to lead that lies between two claims of another node.
-func leadersAtOnce(first, other, last history.Said[history.Status]) checking.Finding {
+func leadersAtOnce(first, other, last history.Observed[history.Status]) checking.Finding {
 	why := fmt.Sprintf("%s said at %s that it leads, while %s did from %s to %s", prose.Quote(other.Node),
 		prose.Seconds(other.At), prose.Quote(first.Node), prose.Seconds(first.At), prose.Seconds(last.At))
 	return checking.NewFinding(checking.Anomaly{Name: checking.LeadersAtOnce, Why: why}, "",

@@ -11,37 +11,37 @@ import (
 )
 
 func TestSingle(t *testing.T) {
-	type said struct {
+	type observed struct {
 		at   int
 		node string
 		role string
 		term uint64
 	}
 	for name, c := range map[string]struct {
-		said    []said
-		verdict checking.Verdict
-		detail  string
+		observed []observed
+		verdict  checking.Verdict
+		detail   string
 	}{
 		"two at once": {
-			[]said{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Invalid,
+			[]observed{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Invalid,
 			"leaders-at-once n1@1000 !n2@2000 n1@3000",
 		},
-		"one after the other":        {[]said{{1000, "n1", "leader", 1}, {1900, "n1", "follower", 2}, {2000, "n2", "leader", 2}}, checking.Valid, "no two led at once"},
-		"it never said so again":     {[]said{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "follower", 2}}, checking.Valid, ""},
-		"too soon to be told apart":  {[]said{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {2400, "n1", "leader", 1}}, checking.Valid, ""},
-		"too soon after the first":   {[]said{{1000, "n1", "leader", 1}, {1400, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Valid, ""},
-		"it was elected once more":   {[]said{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 3}}, checking.Valid, ""},
-		"it followed in between":     {[]said{{1000, "n1", "leader", 1}, {1500, "n1", "follower", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Valid, ""},
-		"before the load":            {[]said{{1, "n1", "leader", 1}, {20, "n2", "leader", 2}, {200, "n1", "follower", 2}, {3000, "n2", "leader", 2}}, checking.Valid, ""},
-		"nobody ever said so":        {[]said{{1000, "n1", "follower", 0}}, checking.Unknown, "no node ever said that it leads"},
-		"two that say so in no term": {[]said{{1000, "n1", "leader", 0}, {2000, "n2", "leader", 0}, {3000, "n1", "leader", 0}}, checking.Invalid, ""},
+		"one after the other":        {[]observed{{1000, "n1", "leader", 1}, {1900, "n1", "follower", 2}, {2000, "n2", "leader", 2}}, checking.Valid, "no two led at once"},
+		"it never said so again":     {[]observed{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "follower", 2}}, checking.Valid, ""},
+		"too soon to be told apart":  {[]observed{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {2400, "n1", "leader", 1}}, checking.Valid, ""},
+		"too soon after the first":   {[]observed{{1000, "n1", "leader", 1}, {1400, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Valid, ""},
+		"it was elected once more":   {[]observed{{1000, "n1", "leader", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 3}}, checking.Valid, ""},
+		"it followed in between":     {[]observed{{1000, "n1", "leader", 1}, {1500, "n1", "follower", 1}, {2000, "n2", "leader", 2}, {3000, "n1", "leader", 1}}, checking.Valid, ""},
+		"before the load":            {[]observed{{1, "n1", "leader", 1}, {20, "n2", "leader", 2}, {200, "n1", "follower", 2}, {3000, "n2", "leader", 2}}, checking.Valid, ""},
+		"nobody ever said so":        {[]observed{{1000, "n1", "follower", 0}}, checking.Unknown, "no node ever said that it leads"},
+		"two that say so in no term": {[]observed{{1000, "n1", "leader", 0}, {2000, "n2", "leader", 0}, {3000, "n1", "leader", 0}}, checking.Invalid, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := &history.History{}
 			checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}, Checkers: []string{"leader:single"}})
 			checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLaunch)
 			loads := false
-			for _, s := range c.said {
+			for _, s := range c.observed {
 				if !loads && s.at >= 100 {
 					checktest.AddNote(t, h, 100, history.Controller, history.FPhase, "", history.PhaseLoad)
 					loads = true

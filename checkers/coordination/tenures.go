@@ -127,7 +127,7 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 			if op.Return.Kind != history.OK {
 				continue
 			}
-			took, err := history.Strictly[struct {
+			elapsed, err := history.Strictly[struct {
 				Token uint64 `json:"token"`
 			}](op.Return.Value, "token")
 			if err != nil {
@@ -138,7 +138,7 @@ func tenuresOf(b *budget.Budget, h *history.History) (t Tenures, err error) {
 					op.Return.Index, op.Call.Process, prose.Quote(op.Call.Key))
 			}
 			open[at] = &openTenure{Tenure: Tenure{
-				Lock: op.Call.Key, Process: op.Call.Process, Node: op.Call.Node, Token: took.Token,
+				Lock: op.Call.Key, Process: op.Call.Process, Node: op.Call.Node, Token: elapsed.Token,
 				Asked: op.Call.At, From: op.Return.At, Until: op.Return.At, Perhaps: history.Never,
 				Ended: Unobserved, Index: op.Return.Index, Last: op.Return.Index,
 			}}
@@ -214,8 +214,10 @@ func (o *openTenure) until(call history.Event, how TenureEnd) {
 }
 
 // read adds the writes that the resource logged, and matches them with their calls.
-func (t *Tenures) read(said []history.Said[history.Guarded], calls map[uint64]write, places map[*openTenure]int) error {
-	for _, s := range said {
+func (t *Tenures) read(
+	observed []history.Observed[history.Guarded], calls map[uint64]write, places map[*openTenure]int,
+) error {
+	for _, s := range observed {
 		c := calls[s.What.Value]
 		place, ok := places[c.under]
 		if !ok || c.process != s.What.Process || c.lock != s.What.Lock || t.All[place].Token != s.What.Token {

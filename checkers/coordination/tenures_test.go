@@ -84,10 +84,10 @@ func (l *lockHistory) guarded(at, process int, key string, token, value uint64, 
 	return l
 }
 
-func (l *lockHistory) lost(at, told, process int, key string, token uint64) *lockHistory {
+func (l *lockHistory) lost(at, reported, process int, key string, token uint64) *lockHistory {
 	v, err := json.Marshal(history.Lost{Process: process, Lock: key, Token: token, At: checktest.Millis(at)})
 	require.NoError(l.t, err)
-	l.add(told, history.Event{Process: history.Observer, Kind: history.Note, F: history.FLost, Node: fmt.Sprintf("c%d", process%3+1), Value: v})
+	l.add(reported, history.Event{Process: history.Observer, Kind: history.Note, F: history.FLost, Node: fmt.Sprintf("c%d", process%3+1), Value: v})
 	return l
 }
 

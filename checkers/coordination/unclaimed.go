@@ -15,7 +15,7 @@ const (
 	logDelay = 2 * time.Second
 )
 
-type statusNote = history.Said[history.Status]
+type statusNote = history.Observed[history.Status]
 
 // unclaimed returns a status for each term that a node steadily reported to lead, but never claimed. Such a term shows
 // that claims are being lost, so it may have had a second leader.
@@ -52,7 +52,7 @@ func unclaimed(b *budget.Budget, notes *history.Notes, claims map[uint64][]Claim
 			break
 		}
 
-		termLags := slices.ContainsFunc(notes.Claims, func(c history.Said[history.Claim]) bool {
+		termLags := slices.ContainsFunc(notes.Claims, func(c history.Observed[history.Claim]) bool {
 			return c.Node == s.Node && c.What.Term > term && c.At <= s.At+logDelay
 		})
 		if !termLags && isSteady(s, notes.Statuses[i+1:], notes.Faults) {
@@ -78,7 +78,7 @@ func inheritedTerm(notes *history.Notes) uint64 {
 func isSteady(s statusNote, later []statusNote, faults []history.Fault) bool {
 	until := s.At + steadyFor
 	if slices.ContainsFunc(faults, func(f history.Fault) bool {
-		return f.Began <= until && s.At <= f.Healed && slices.Contains(f.Took.Down, s.Node)
+		return f.Began <= until && s.At <= f.Healed && slices.Contains(f.Impact.Down, s.Node)
 	}) {
 		return false
 	}

@@ -66,7 +66,7 @@ func writesOf(h *history.History, counts func(*history.Notes, history.Call) bool
 	w.done = append(w.done, load.From, end)
 	var pauses []interval
 	for _, f := range notes.Faults {
-		if f.Took.Idle && !f.Nothing {
+		if f.Impact.Idle && !f.Nothing {
 			pauses = append(pauses, interval{f.Began, min(f.Healed, end)})
 		}
 	}

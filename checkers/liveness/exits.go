@@ -45,7 +45,7 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 		reported = append(reported, r.Findings...)
 		tolerated = append(tolerated, r.Tolerated...)
 	}
-	panicked := func(e history.Said[history.Exit]) bool {
+	panicked := func(e history.Observed[history.Exit]) bool {
 		c, ok := excuses.CauseOf(e)
 		if !ok {
 			return false
@@ -78,8 +78,8 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 
 // unexplainedExits returns the exits of nodes, except those that a tolerated or accepted crash caused, and deliberate
 // ones after an injected error.
-func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Ledger) []history.Said[history.Exit] {
-	return slices.DeleteFunc(slices.Clone(h.Notes().Exits), func(e history.Said[history.Exit]) bool {
+func unexplainedExits(o checking.Options, h *history.History, excuses *excuse.Ledger) []history.Observed[history.Exit] {
+	return slices.DeleteFunc(slices.Clone(h.Notes().Exits), func(e history.Observed[history.Exit]) bool {
 		if c, ok := excuses.CauseOf(e); ok && o.Tolerates(h, "log", crashFinding(h, c, excuses)) {
 			excuses.Count(excuse.ToleratedPanic, e.Index)
 			return true

@@ -68,7 +68,7 @@ func countedSamples(samples []FailoverSample, family string) (elected, bounds []
 	by := map[FailoverEnd][]interval{}
 	for _, s := range samples {
 		if family == "" || s.Fault == family {
-			by[s.Outcome] = append(by[s.Outcome], interval{s.From, s.From + s.Took})
+			by[s.Outcome] = append(by[s.Outcome], interval{s.From, s.From + s.Elapsed})
 		}
 	}
 	median := withPercentiles(by[Elected]).Median
@@ -97,7 +97,7 @@ func TimingCaveat(t history.Test) string {
 	if t.Speed > 1 {
 		with = append(with, fmt.Sprintf("clocks %d times as fast", t.Speed))
 	}
-	if t.Has(history.ShortTimeouts) || slices.Contains(t.Drawn, "target-flag") {
+	if t.Has(history.ShortTimeouts) || slices.Contains(t.Randomized, "target-flag") {
 		with = append(with, "sunder's own timeouts")
 	}
 	return prose.IfSet("with %s", prose.List(with))

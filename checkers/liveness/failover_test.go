@@ -264,7 +264,7 @@ func TestIdleGaps(t *testing.T) {
 func TestFailoverSamples(t *testing.T) {
 	n1, n2 := []string{"n1"}, []string{"n2"}
 	fault := func(from, inForce, to int, impact history.Impact) history.Fault {
-		return history.Fault{F: "f", Confirmed: true, Began: checktest.Millis(from), InForce: checktest.Millis(inForce), Healing: checktest.Millis(to), Healed: checktest.Millis(to), Took: impact}
+		return history.Fault{F: "f", Confirmed: true, Began: checktest.Millis(from), InForce: checktest.Millis(inForce), Healing: checktest.Millis(to), Healed: checktest.Millis(to), Impact: impact}
 	}
 	kill, pause := history.Impact{Down: n1, Killed: n1}, history.Impact{Down: n1, Paused: n1}
 	stop := history.Impact{Down: n1, Killed: n1, Stopped: n1}
@@ -295,13 +295,13 @@ func TestFailoverSamples(t *testing.T) {
 		h := checktest.HistoryOf(t, calls...)
 		notes := h.Notes()
 		notes.Test, notes.Faults = &history.Test{Nodes: []string{"n1", "n2", "n3"}, Timing: &history.Timing{Election: checktest.Millis(1000)}}, c.faults
-		notes.Claims = []history.Said[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}}
+		notes.Claims = []history.Observed[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}}
 		if c.elected > 0 {
-			notes.Claims = append(notes.Claims, history.Said[history.Claim]{At: checktest.Millis(c.elected), Node: "n3", What: history.Claim{Term: 2}})
+			notes.Claims = append(notes.Claims, history.Observed[history.Claim]{At: checktest.Millis(c.elected), Node: "n3", What: history.Claim{Term: 2}})
 		}
 		got := ""
 		for _, s := range FailoverSamples(h) {
-			got += fmt.Sprintf("%s %s;", s.Outcome, s.Took)
+			got += fmt.Sprintf("%s %s;", s.Outcome, s.Elapsed)
 		}
 		require.Equal(t, c.want, got, name)
 	}
@@ -321,7 +321,7 @@ func TestTimingCaveat(t *testing.T) {
 	for want, test := range map[string]history.Test{
 		"":                           {Target: "etcd@v3.7.5"},
 		"with sunder's own timeouts": {Target: "consul@v1.21.0"},
-		"with clocks 2 times as fast and sunder's own timeouts": {Speed: 2, Drawn: []string{"target-flag"}},
+		"with clocks 2 times as fast and sunder's own timeouts": {Speed: 2, Randomized: []string{"target-flag"}},
 	} {
 		require.Equal(t, want, TimingCaveat(test))
 	}

@@ -18,13 +18,13 @@ type FailoverSample struct {
 	Leader string `json:"leader"`
 	// Successor is the next node that won an election, which may be Leader again. It is empty if there was none.
 	Successor string `json:"successor,omitempty"`
-	// From is when the leader was removed. Took is the time until the outcome, without NoQuorum, the time in which other
-	// faults allowed no election.
+	// From is when the leader was removed. Elapsed is the time until the outcome, without NoQuorum, the time in which
+	// other faults allowed no election.
 	From     time.Duration `json:"from_ns"`
-	Took     time.Duration `json:"took_ns"`
+	Elapsed  time.Duration `json:"took_ns"`
 	NoQuorum time.Duration `json:"no_quorum_ns,omitempty"`
 	// Outcome is "elected", "handover" (the leader named a successor as it shut down), "returned" (it came back and led
-	// on) or "leaderless" (the run ended first). With the last two, Took is a lower bound.
+	// on) or "leaderless" (the run ended first). With the last two, Elapsed is a lower bound.
 	Outcome FailoverEnd `json:"outcome"`
 }
 
@@ -79,16 +79,16 @@ type absence struct {
 func absencesOf(notes *history.Notes) (all []absence) {
 	for i := range notes.Faults {
 		f := &notes.Faults[i]
-		restart := history.Impact{Down: f.Took.Version, Killed: f.Took.Version, Stopped: f.Took.Upgraded}
+		restart := history.Impact{Down: f.Impact.Version, Killed: f.Impact.Version, Stopped: f.Impact.Upgraded}
 		switch {
 		case f.Nothing:
-		case len(f.Took.Version) > 0: // the node runs while the fault is held
+		case len(f.Impact.Version) > 0: // the node runs while the fault is held
 			all = append(all, absence{interval{f.Began, f.InForce}, f, restart, f.InForce})
-			if len(f.Took.Upgraded) == 0 {
+			if len(f.Impact.Upgraded) == 0 {
 				all = append(all, absence{interval{f.Healing, f.Healed}, f, restart, f.Healed})
 			}
-		case len(f.Took.Down)+len(f.Took.Cut) > 0:
-			all = append(all, absence{interval{f.Began, f.Healed}, f, f.Took, f.InForce})
+		case len(f.Impact.Down)+len(f.Impact.Cut) > 0:
+			all = append(all, absence{interval{f.Began, f.Healed}, f, f.Impact, f.InForce})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b absence) int { return cmp.Compare(a.from, b.from) })
@@ -143,7 +143,7 @@ func (m failoverMeter) reign(leader, next leaderChange) (samples []FailoverSampl
 			s.Outcome, s.Successor = Elected, next.node
 		}
 		s.NoQuorum = m.withoutQuorum(interval{s.From, measured})
-		s.Took = measured - s.From - s.NoQuorum
+		s.Elapsed = measured - s.From - s.NoQuorum
 		if a.impact.Quorate(m.notes.MembersAt(a.from)) { // a fault of the majority is an outage, and not a failover
 			samples = append(samples, s)
 		}
@@ -218,7 +218,8 @@ func (m failoverMeter) lastCommit(from, to time.Duration) time.Duration {
 
 // unnoticed reports whether members report their leader, and none reported another one or none in a period.
 func (m failoverMeter) unnoticed(leader string, from, to time.Duration) bool {
-	return len(m.notes.Statuses) > 0 && !slices.ContainsFunc(m.notes.Statuses, func(s history.Said[history.Status]) bool {
+	statuses := m.notes.Statuses
+	return len(statuses) > 0 && !slices.ContainsFunc(statuses, func(s history.Observed[history.Status]) bool {
 		return from <= s.At && s.At <= to && s.What.Leader != leader
 	})
 }

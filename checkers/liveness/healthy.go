@@ -78,10 +78,10 @@ func changeTimes(h *history.History, downs []downPeriod) []time.Duration {
 func steadyImpact(active []history.Fault, at time.Duration) (sum history.Impact, known bool) {
 	for _, f := range active {
 		inEffect := f.Confirmed && f.InForce <= at && at < f.Healing
-		if !inEffect || len(f.Took.Down)+len(f.Took.Cut) == 0 {
+		if !inEffect || len(f.Impact.Down)+len(f.Impact.Cut) == 0 {
 			return sum, false
 		}
-		sum = sum.And(f.Took)
+		sum = sum.And(f.Impact)
 	}
 	return sum, true
 }
@@ -101,7 +101,7 @@ func downPeriodsOf(h *history.History) (all []downPeriod) {
 		all = append(all, downPeriod{interval{e.At, history.Never}, e.Node})
 	}
 	for _, f := range notes.Faults {
-		for _, node := range f.Took.Erased {
+		for _, node := range f.Impact.Erased {
 			if !f.Nothing {
 				all = append(all, downPeriod{interval{f.InForce, rejoined(notes, node, f.Began)}, node})
 			}
@@ -109,7 +109,7 @@ func downPeriodsOf(h *history.History) (all []downPeriod) {
 	}
 	for i, a := range all {
 		for _, p := range notes.Probes {
-			if began := p.At - p.What.Took; began > a.from && slices.Contains(p.What.Members, a.node) {
+			if began := p.At - p.What.Elapsed; began > a.from && slices.Contains(p.What.Members, a.node) {
 				all[i].to = min(all[i].to, began)
 			}
 		}

@@ -22,19 +22,20 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 		case !l.Led: // no protocol promises that a transfer succeeds
 			return checking.Unknownf(
 				"the healed cluster was not tested with %s as its leader, which it did not become in %s: %s; "+
-					"look at the node logs", leader, prose.Seconds(l.Took), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
+					"look at the node logs", leader, prose.Seconds(l.Elapsed), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
 		case !l.Wrote:
 			variant, why = "leader-cannot-write", fmt.Sprintf("the healed cluster accepts no writes when %s leads", leader)
 		case l.Unread:
 			return checking.Unknownf("%s did not answer the final reads as leader in %s, so its state was not read: %s",
-				leader, prose.Seconds(l.Took), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
+				leader, prose.Seconds(l.Elapsed), prose.Quote(l.Why)).Because(checkutil.OutageReason(h))
 		case len(l.Behind) > 0:
 			variant = history.CatchUpWork
 			why = fmt.Sprintf("%s did not catch up with the leader %s", quotedList(l.Behind), leader)
 		default:
 			continue
 		}
-		why += fmt.Sprintf(": after %s with no partition and all members up, %s", prose.Seconds(l.Took), prose.Quote(l.Why))
+		why += fmt.Sprintf(": after %s with no partition and all members up, %s",
+			prose.Seconds(l.Elapsed), prose.Quote(l.Why))
 		if l.Advancing {
 			return checking.Unknownf("%s, but %s", why, stillAdvancing).Because(checking.TestedTooLittle)
 		}
@@ -44,7 +45,7 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 		}
 		return checking.Result{Verdict: checking.Invalid, Why: why, Ops: []int{turn.Index}, Findings: []checking.Finding{{
 			Anomaly: checking.Anomaly{Name: checking.NoRecovery, Why: why}, Variant: variant, Nodes: nodes,
-			From: turn.At - l.Took, At: turn.At,
+			From: turn.At - l.Elapsed, At: turn.At,
 		}}}
 	}
 	if n := len(notes.Leaderships); n > 0 {
@@ -54,9 +55,9 @@ func judgeLeaderships(h *history.History, recovered checking.Result) checking.Re
 }
 
 // leadershipExcuse says why a failed turn that involves the given nodes is no violation, or returns "".
-func leadershipExcuse(h *history.History, turn history.Said[history.Leadership], nodes []string) string {
+func leadershipExcuse(h *history.History, turn history.Observed[history.Leadership], nodes []string) string {
 	notes := h.Notes()
-	if bound := excuse.RecoverWithin(notes); turn.What.Took < bound {
+	if bound := excuse.RecoverWithin(notes); turn.What.Elapsed < bound {
 		return fmt.Sprintf("that is less than --recover-timeout (%s)", bound)
 	}
 	for _, node := range nodes {

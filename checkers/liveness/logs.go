@@ -73,7 +73,9 @@ func (c logs) Check(_ context.Context, h *history.History) checking.Result {
 // damaged data. That is how a program in Python or Java exits on any error, so the exception itself proves no bug.
 func mayBeRefusal(h *history.History, c crash.Crash) bool {
 	exits := h.Notes().Exits
-	i := slices.IndexFunc(exits, func(e history.Said[history.Exit]) bool { return e.Node == c.Node && e.Index > c.Index })
+	i := slices.IndexFunc(exits, func(e history.Observed[history.Exit]) bool {
+		return e.Node == c.Node && e.Index > c.Index
+	})
 	return c.Kind() == history.AlarmException && i >= 0 && excuseExit(h, exits[i]) != ""
 }
 

@@ -103,7 +103,7 @@ func TestPanicsWithoutTheirPrecondition(t *testing.T) {
 	for variant, cause := range map[string]func(h *history.History){
 		"received snapshot is gone": func(h *history.History) {
 			for at := range 2 {
-				checktest.AddNote(t, h, at, history.Observer, history.FTold, "n1", history.Told{What: history.ToldInstalledSnapshot})
+				checktest.AddNote(t, h, at, history.Observer, history.FStep, "n1", history.Step{What: history.StepInstalledSnapshot})
 			}
 		},
 		"own ID is unknown": func(h *history.History) {

@@ -167,8 +167,8 @@ func (j *stallJudge) electionRounds() checkutil.AnswerTimes {
 		return nil
 	}
 	rounds := checkutil.AnswerTimes{}
-	for _, t := range j.notes.Told {
-		if t.What.What == history.ToldPreCandidate || t.What.What == history.ToldCandidate {
+	for _, t := range j.notes.LoggedSteps {
+		if t.What.What == history.StepPreCandidate || t.What.What == history.StepCandidate {
 			rounds[t.Node] = append(rounds[t.Node], t.At)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // failedProbes returns a stall for each probe that some member left unanswered, unless it is part of a known outage.
 func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (stalls []stall) {
 	for _, p := range j.notes.Probes {
-		during := interval{p.At - p.What.Took, p.At}
+		during := interval{p.At - p.What.Elapsed, p.At}
 		explains := func(s stall) bool { return !s.slow && s.from < during.to && during.from < s.to }
 		if len(p.What.Unanswered) == 0 || slices.ContainsFunc(outages, explains) {
 			continue
@@ -39,7 +39,7 @@ func (j *stallJudge) failedProbes(periods []healthyPeriod, outages []stall) (sta
 }
 
 // mayLackQuorum reports whether the members of a probe may have needed others. They did not if they kept committing.
-func (j *stallJudge) mayLackQuorum(p history.Said[history.Probe], during interval) bool {
+func (j *stallJudge) mayLackQuorum(p history.Observed[history.Probe], during interval) bool {
 	someOut := len(p.What.Members) < len(j.notes.MembersAt(p.At))
 	return someOut && !j.keptAcknowledging(p.What.Members, during)
 }
@@ -59,7 +59,7 @@ func (p healthyPeriod) covers(during interval, members []string) bool {
 
 // failedProbe describes the kinds of call that stayed unanswered for at least half as long as the worst one. Others may
 // only have waited for a free client.
-func (j *stallJudge) failedProbe(p history.Said[history.Probe], during interval) stall {
+func (j *stallJudge) failedProbe(p history.Observed[history.Probe], during interval) stall {
 	worst := slices.MaxFunc(p.What.Unanswered, func(a, b history.Unanswered) int { return cmp.Compare(a.For, b.For) })
 	var nodes, kinds []string
 	for _, u := range p.What.Unanswered {
@@ -124,7 +124,7 @@ func (j *stallJudge) stuckVariant(kinds []string) string {
 
 // probeCalls returns the first and the last call of a kind that failed during a probe, or else the probe's note.
 func (j *stallJudge) probeCalls(
-	p history.Said[history.Probe], u history.Unanswered, during interval,
+	p history.Observed[history.Probe], u history.Unanswered, during interval,
 ) []checking.Evidence {
 	var failed []int
 	for c := range j.h.Calls() {

@@ -44,9 +44,9 @@ func (p progress) Check(_ context.Context, h *history.History) checking.Result {
 	found.add(checking.StoppedAtFinding, vetoFailFast(notes))
 
 	// The other vetoes would blame the settings or the cluster for the consequences of those above.
-	var said string
+	var text string
 	if len(found) == 0 {
-		found, said = judgeFinished(h, excuses)
+		found, text = judgeFinished(h, excuses)
 	}
 	if r, vetoed := checking.MostSerious(found); vetoed {
 		if len(notes.Exits) > 0 {
@@ -57,7 +57,7 @@ func (p progress) Check(_ context.Context, h *history.History) checking.Result {
 
 	// The load and the final reads are two conditions, and each fault is one more. An exit adds two: it must have a
 	// reason, and its node must come back.
-	return checking.NewTally(2+len(notes.Faults)+2*len(notes.Exits), "condition", excuses.Take()).Passf("%s", said)
+	return checking.NewTally(2+len(notes.Faults)+2*len(notes.Exits), "condition", excuses.Take()).Passf("%s", text)
 }
 
 // vetoes are the conditions that a run fails. All are collected, so that a harmless one hides no serious one.
@@ -70,7 +70,7 @@ func (v *vetoes) add(reason checking.Reason, why string) {
 }
 
 // judgeFinished returns the vetoes of a run that reached its end, and a summary of its load.
-func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, said string) {
+func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, text string) {
 	notes := h.Notes()
 	found.add(vetoIncomplete(notes))
 	found.add(checking.TestedTooLittle, cmp.Or(vetoFaults(notes, excuses), vetoDegraded(notes)))
@@ -85,7 +85,7 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, sa
 	}
 
 	found.add(checkutil.OutageReason(h), allFailed(h))
-	why, said := judgeLoad(h, notes)
+	why, text := judgeLoad(h, notes)
 	found.add(checking.TestedTooLittle, why)
 	for _, view := range h.ByWorkload() {
 		reason, why := vetoFinalReads(view, checkutil.OutageReason(h))
@@ -95,7 +95,7 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, sa
 		found.add(reason, why)
 	}
 	found.add(checking.TestedTooLittle, tooFewWrites(h))
-	return found, said
+	return found, text
 }
 
 const neverServed = "the cluster never served, so no calls were made: look at the node logs, or give it more time " +
@@ -227,7 +227,7 @@ func vetoDegraded(notes *history.Notes) string {
 	return ""
 }
 
-func vetoExits(exits []history.Said[history.Exit]) string {
+func vetoExits(exits []history.Observed[history.Exit]) string {
 	if len(exits) == 0 {
 		return ""
 	}

@@ -38,7 +38,7 @@ type runSpec struct {
 	cpuWait               *float64
 	failedStarts          int            // of n2 during recovery
 	exitReason            string         // of these starts
-	told                  []history.Told // by n2, before these starts
+	steps                 []history.Step // by n2, before these starts
 }
 
 type faultSpec struct {
@@ -185,10 +185,10 @@ func (r runSpec) history(t *testing.T) *history.History {
 	say(history.FMachine, r.machine)
 	say(history.FPhase, history.PhaseRecover)
 	now += r.slow
-	for _, told := range r.told {
-		value, err := json.Marshal(told)
+	for _, step := range r.steps {
+		value, err := json.Marshal(step)
 		require.NoError(t, err)
-		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FTold, Node: "n2", Value: value})
+		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FStep, Node: "n2", Value: value})
 	}
 	for range r.failedStarts {
 		add(history.Event{Process: history.Observer, Kind: history.Note, F: history.FExit, Node: "n2",
@@ -413,13 +413,13 @@ func TestReachable(t *testing.T) {
 		want   []interval
 	}{
 		"nothing is broken":        {five, nil, []interval{all}},
-		"a minority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Took: history.Impact{Down: five[:2]}})}, []interval{all}},
-		"a majority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Took: history.Impact{Down: five[:3]}})}, []interval{{0, checktest.Millis(10)}, {checktest.Millis(20), checktest.Millis(100)}}},
-		"two faults together":      {five, []history.Fault{fault(10, 40, history.Fault{Took: history.Impact{Down: five[:2]}}), fault(20, 30, history.Fault{Took: history.Impact{Down: five[2:3]}})}, []interval{{0, checktest.Millis(20)}, {checktest.Millis(30), checktest.Millis(100)}}},
-		"never healed":             {five, []history.Fault{{Began: checktest.Millis(50), Healed: history.Never, Took: history.Impact{Down: five}}}, []interval{{0, checktest.Millis(50)}}},
-		"a cut one way counts":     {five[:3], []history.Fault{fault(10, 20, history.Fault{Took: history.Impact{Cut: links("n1n2", "n2n3", "n3n1")}})}, []interval{{0, checktest.Millis(10)}, {checktest.Millis(20), checktest.Millis(100)}}},
-		"one is in touch with two": {five[:3], []history.Fault{fault(10, 20, history.Fault{Took: history.Impact{Cut: links("n1n2", "n2n1")}})}, []interval{all}},
-		"what is lossy is no way":  {five[:2], []history.Fault{fault(10, 20, history.Fault{Took: history.Impact{Lossy: links("n1n2")}})}, []interval{{0, checktest.Millis(10)}, {checktest.Millis(20), checktest.Millis(100)}}},
+		"a minority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Impact: history.Impact{Down: five[:2]}})}, []interval{all}},
+		"a majority is down":       {five, []history.Fault{fault(10, 20, history.Fault{Impact: history.Impact{Down: five[:3]}})}, []interval{{0, checktest.Millis(10)}, {checktest.Millis(20), checktest.Millis(100)}}},
+		"two faults together":      {five, []history.Fault{fault(10, 40, history.Fault{Impact: history.Impact{Down: five[:2]}}), fault(20, 30, history.Fault{Impact: history.Impact{Down: five[2:3]}})}, []interval{{0, checktest.Millis(20)}, {checktest.Millis(30), checktest.Millis(100)}}},
+		"never healed":             {five, []history.Fault{{Began: checktest.Millis(50), Healed: history.Never, Impact: history.Impact{Down: five}}}, []interval{{0, checktest.Millis(50)}}},
+		"a cut one way counts":     {five[:3], []history.Fault{fault(10, 20, history.Fault{Impact: history.Impact{Cut: links("n1n2", "n2n3", "n3n1")}})}, []interval{{0, checktest.Millis(10)}, {checktest.Millis(20), checktest.Millis(100)}}},
+		"one is in touch with two": {five[:3], []history.Fault{fault(10, 20, history.Fault{Impact: history.Impact{Cut: links("n1n2", "n2n1")}})}, []interval{all}},
+		"what is lossy is no way":  {five[:2], []history.Fault{fault(10, 20, history.Fault{Impact: history.Impact{Lossy: links("n1n2")}})}, []interval{{0, checktest.Millis(10)}, {checktest.Millis(20), checktest.Millis(100)}}},
 	} {
 		require.Equal(t, c.want, reachable(&history.Notes{Test: &history.Test{Nodes: c.nodes}, Faults: c.faults}, all), name)
 	}

@@ -16,7 +16,7 @@ import (
 
 // judgeLoad requires enough successful calls before, during and after the faults, as a rate over the time in which a
 // quorum was reachable. It returns either the reason for a veto or a summary.
-func judgeLoad(h *history.History, notes *history.Notes) (why, said string) {
+func judgeLoad(h *history.History, notes *history.Notes) (why, text string) {
 	whole, _ := notes.Phase(history.PhaseLoad)
 	span := interval{whole.From, h.End()}
 	if recovering, ok := notes.Phase(history.PhaseRecover); ok {
@@ -121,7 +121,7 @@ func loadBoundsOf(notes *history.Notes, span interval) loadBounds {
 		if f.Confirmed {
 			e.inForce = interval{min(e.inForce.from, f.InForce), max(e.inForce.to, f.Healing)}
 		}
-		if f.Acknowledged && len(f.Took.Erased) > 0 { // a member that the others need is replaced only during the heal
+		if f.Acknowledged && len(f.Impact.Erased) > 0 { // a member that the others need is replaced only during the heal
 			e.inForce.to = max(e.inForce.to, f.Healed)
 		}
 	}

@@ -51,12 +51,12 @@ func quorate(faults []history.Fault, nodes []string, part interval) bool {
 		if f.Began >= part.to || f.Healed <= part.from {
 			continue
 		}
-		taken.Down = append(taken.Down, f.Took.Down...)
-		taken.Stranded = append(taken.Stranded, f.Took.Stranded...)
-		taken.Stalled = append(taken.Stalled, f.Took.Stalled...)
-		taken.Frozen = append(taken.Frozen, f.Took.Frozen...)
-		taken.ReadOnly, taken.Idle = taken.ReadOnly || f.Took.ReadOnly, taken.Idle || f.Took.Idle
-		taken.Cut = append(taken.Cut, slices.Concat(f.Took.Cut, f.Took.Lossy)...)
+		taken.Down = append(taken.Down, f.Impact.Down...)
+		taken.Stranded = append(taken.Stranded, f.Impact.Stranded...)
+		taken.Stalled = append(taken.Stalled, f.Impact.Stalled...)
+		taken.Frozen = append(taken.Frozen, f.Impact.Frozen...)
+		taken.ReadOnly, taken.Idle = taken.ReadOnly || f.Impact.ReadOnly, taken.Idle || f.Impact.Idle
+		taken.Cut = append(taken.Cut, slices.Concat(f.Impact.Cut, f.Impact.Lossy)...)
 	}
 	return taken.Served(nodes)
 }

@@ -319,9 +319,9 @@ func availability(notes *history.Notes, served []time.Duration, firsts []firstSu
 
 // NewLeader returns the time from when a fault took effect until a node outside taken won an election.
 // all lists the elections. It returns false if no such node won before the heal began.
-func NewLeader(all []history.Said[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
+func NewLeader(all []history.Observed[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
 	i, _ := slices.BinarySearchFunc(all, f.InForce,
-		func(e history.Said[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })
+		func(e history.Observed[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })
 	for ; i < len(all) && all[i].At < f.Healing; i++ {
 		if !slices.Contains(taken, all[i].Node) {
 			return all[i].At - f.InForce, true

@@ -155,18 +155,18 @@ func TestAMemberThatCannotRestart(t *testing.T) {
 // An unreadable WAL is etcd's known bug only if the member has saved its snapshots in the wrong order.
 func TestAnOlderSnapshotNamesAFailedStart(t *testing.T) {
 	const wal = "failed to read WAL, cannot be repaired"
-	received := history.Told{What: history.ToldInstalledSnapshot, SnapshotIndex: 933}
-	older := history.Told{What: history.ToldSavedSnapshot, SnapshotIndex: 750}
+	received := history.Step{What: history.StepInstalledSnapshot, SnapshotIndex: 933}
+	older := history.Step{What: history.StepSavedSnapshot, SnapshotIndex: 750}
 	for _, tt := range []struct {
-		told         []history.Told
+		steps        []history.Step
 		reason, want string
 	}{
-		{[]history.Told{received, older}, wal, "older-snapshot-saved-last"},
-		{[]history.Told{older, received}, wal, "failed-to-read-wal-cannot-be-repaired"},
-		{[]history.Told{received, older}, "bad database", "bad-database"},
+		{[]history.Step{received, older}, wal, "older-snapshot-saved-last"},
+		{[]history.Step{older, received}, wal, "failed-to-read-wal-cannot-be-repaired"},
+		{[]history.Step{received, older}, "bad database", "bad-database"},
 	} {
 		r := passingRun()
-		r.recovers, r.failedStarts, r.exitReason, r.told = false, 5, tt.reason, tt.told
+		r.recovers, r.failedStarts, r.exitReason, r.steps = false, 5, tt.reason, tt.steps
 		r.test.KnownBugs = []history.KnownBug{{Ref: "db#1", Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"}}}
 		got := checktest.Check(t, "recovery", r.history(t))
 		require.Equal(t, checking.Invalid, got.Verdict, got.Why)

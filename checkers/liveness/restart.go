@@ -32,14 +32,14 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		return r
 	}
 	for _, node := range notes.MembersAt(h.End()) {
-		exits := slices.DeleteFunc(slices.Clone(unexpected), func(e history.Said[history.Exit]) bool {
+		exits := slices.DeleteFunc(slices.Clone(unexpected), func(e history.Observed[history.Exit]) bool {
 			return e.Node != node || e.At < healed
 		})
 		if len(exits) < minStarts {
 			continue
 		}
 		last := exits[len(exits)-1]
-		if slices.ContainsFunc(notes.Statuses, func(s history.Said[history.Status]) bool {
+		if slices.ContainsFunc(notes.Statuses, func(s history.Observed[history.Status]) bool {
 			return s.Node == node && s.At > last.At
 		}) {
 			continue // it came up in the end
@@ -47,7 +47,7 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		r.Why = fmt.Sprintf("%s cannot restart: it exited at each of %d starts after the last heal (%s)",
 			prose.Quote(node), len(exits), prose.Seconds(healed))
 		if slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-			return !f.Nothing && slices.Contains(f.Took.Upgraded, node)
+			return !f.Nothing && slices.Contains(f.Impact.Upgraded, node)
 		}) {
 			r.Why += ", with the version of the upgrade"
 		}
@@ -55,7 +55,7 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 		first := firstFailure(h, exits[0])
 		if first.Index != exits[0].Index {
 			r.Why += ", and has been failing since " + prose.Seconds(first.At)
-			shown = slices.Concat([]history.Said[history.Exit]{first}, shown)
+			shown = slices.Concat([]history.Observed[history.Exit]{first}, shown)
 		}
 		line := exitReason(notes, exits[len(exits)-2], last)
 		if line != "" {
@@ -83,7 +83,7 @@ func judgeExits(h *history.History, healed time.Duration) checking.Result {
 
 // firstFailure returns the first of the unbroken series of exits that leads to the given one: the node answered neither
 // a client nor the observer in between.
-func firstFailure(h *history.History, exit history.Said[history.Exit]) history.Said[history.Exit] {
+func firstFailure(h *history.History, exit history.Observed[history.Exit]) history.Observed[history.Exit] {
 	notes := h.Notes()
 	var alive time.Duration
 	for _, s := range notes.Statuses {
@@ -108,7 +108,7 @@ func firstFailure(h *history.History, exit history.Said[history.Exit]) history.S
 
 // exitReason returns the log line that best explains an exit: the first alarm since the previous exit, because a stack
 // trace follows a panic, or else the last line.
-func exitReason(notes *history.Notes, before, exit history.Said[history.Exit]) string {
+func exitReason(notes *history.Notes, before, exit history.Observed[history.Exit]) string {
 	for _, a := range notes.Alarms {
 		if a.Node == exit.Node && before.At < a.At && a.At <= exit.At {
 			return a.What.Line
@@ -121,7 +121,7 @@ func exitReason(notes *history.Notes, before, exit history.Said[history.Exit]) s
 }
 
 // excuseExit returns a reason why a member may be unable to start through no fault of its own, or "".
-func excuseExit(h *history.History, exit history.Said[history.Exit]) string {
+func excuseExit(h *history.History, exit history.Observed[history.Exit]) string {
 	excuses := excuse.For(h)
 	lack, _ := excuses.Find(excuse.ExhaustedMachine, exit.Node, exit.At, exit.At)
 	damage, _ := excuses.Find(excuse.DamagedData, exit.Node, exit.At, exit.At)

@@ -39,7 +39,7 @@ type Counts struct {
 func (stats) Check(_ context.Context, h *history.History) checking.Result {
 	notes := h.Notes()
 	counts := make(map[string]Counts)
-	took := make(map[string][]time.Duration)
+	durations := make(map[string][]time.Duration)
 	if notes.Test != nil {
 		for _, f := range notes.Test.Operations {
 			counts[f] = Counts{}
@@ -69,7 +69,7 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 		switch c.Kind() {
 		case history.OK:
 			n.OK++
-			took[c.F()] = append(took[c.F()], c.End()-c.Begin())
+			durations[c.F()] = append(durations[c.F()], c.End()-c.Begin())
 			if within(broken, c.Begin()) || within(broken, c.End()) {
 				under[c.F()] = true
 			}
@@ -104,7 +104,7 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 	for _, f := range slices.Sorted(maps.Keys(counts)) {
 		c := counts[f]
 		calls := c.OK + c.Fail + c.Info
-		if t := took[f]; len(t) > 0 {
+		if t := durations[f]; len(t) > 0 {
 			slices.Sort(t)
 			c.P50, c.P99, c.Max = t[len(t)/2], t[len(t)*99/100], t[len(t)-1]
 			counts[f] = c

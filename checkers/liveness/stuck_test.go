@@ -114,7 +114,7 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 	campaigning := func(late time.Duration) []history.Event {
 		events := with(waits("n2", 0.6), waits("n3", 0), note(60, history.FMachine, "", history.Machine{LateP99: late, LateMax: late}))
 		for second := 15; second < 35; second++ {
-			events = append(events, note(second, history.FTold, "n2", history.Told{What: history.ToldPreCandidate}))
+			events = append(events, note(second, history.FStep, "n2", history.Step{What: history.StepPreCandidate}))
 		}
 		return events
 	}
@@ -132,7 +132,7 @@ func TestAHealthyMajorityMustServe(t *testing.T) {
 		return note(5, history.FVoters, "n1", history.Members{Nodes: nodes})
 	}
 	failedProbe := note(32, history.FProbe, "", history.Probe{
-		Members: []string{"n2", "n3"}, Took: 12 * time.Second,
+		Members: []string{"n2", "n3"}, Elapsed: 12 * time.Second,
 		Unanswered: []history.Unanswered{{Node: "n2", F: "write", Calls: 11, For: 11 * time.Second, Err: "timeout"}},
 	})
 	oneWay := []history.Link{{From: "n1", To: "n2"}, {From: "n1", To: "n3"}}
@@ -239,7 +239,7 @@ func TestCommitsShowThatTheMembersOfAProbeHadAQuorum(t *testing.T) {
 	more := append(faultFor(0, history.Impact{Down: n1, Killed: n1}),
 		note(5, history.FVoters, "n1", history.Members{Nodes: []string{"n1", "n2"}}),
 		note(32, history.FProbe, "", history.Probe{
-			Members: []string{"n2", "n3"}, Took: 12 * time.Second,
+			Members: []string{"n2", "n3"}, Elapsed: 12 * time.Second,
 			Unanswered: []history.Unanswered{{Node: "n2", F: "write", Calls: 11, For: 11 * time.Second, Err: "timeout"}},
 		}))
 	for name, tt := range map[string]struct {
@@ -260,7 +260,7 @@ func TestCommitsShowThatTheMembersOfAProbeHadAQuorum(t *testing.T) {
 
 func TestAFailedProbe(t *testing.T) {
 	probe := func(asked time.Duration, kinds ...string) history.Event {
-		p := history.Probe{Members: checktest.NodesUnderTest, Took: 12 * time.Second}
+		p := history.Probe{Members: checktest.NodesUnderTest, Elapsed: 12 * time.Second}
 		for _, f := range kinds {
 			p.Unanswered = append(p.Unanswered, history.Unanswered{Node: "n2", F: f, Calls: 11, For: asked, Err: "timeout"})
 		}
@@ -308,13 +308,13 @@ func TestUnfinishedWork(t *testing.T) {
 	const bound = 10 * time.Second
 	probe := func(work, node string, waited time.Duration) history.Event {
 		return note(32, history.FProbe, "", history.Probe{
-			Members: checktest.NodesUnderTest, Took: 12 * time.Second,
+			Members: checktest.NodesUnderTest, Elapsed: 12 * time.Second,
 			Unfinished: &history.Unfinished{Work: work, Leader: "n1", Node: node, For: waited, Why: "so it seemed"},
 		})
 	}
 	behind := probe(history.CatchUpWork, "n2", bound)
 	slow := note(32, history.FProbe, "", history.Probe{
-		Members: checktest.NodesUnderTest, Took: 12 * time.Second,
+		Members: checktest.NodesUnderTest, Elapsed: 12 * time.Second,
 		Unfinished: &history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: bound, Advancing: true},
 	})
 	elected := func(second int) []history.Event {
@@ -351,7 +351,7 @@ func TestUnfinishedWork(t *testing.T) {
 // The threads of a busy leader wait for a CPU most of the time. It has still run if the cluster kept committing.
 func TestUnfinishedWorkOfABusyLeader(t *testing.T) {
 	behind := note(32, history.FProbe, "", history.Probe{
-		Members: checktest.NodesUnderTest, Took: 12 * time.Second,
+		Members: checktest.NodesUnderTest, Elapsed: 12 * time.Second,
 		Unfinished: &history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: 10 * time.Second},
 	})
 	for name, tt := range map[string]struct {
@@ -383,11 +383,13 @@ func TestUnfinishedWorkOfABusyLeader(t *testing.T) {
 
 // A leader may have enough CPU time for some writes, but not for a snapshot.
 func TestUnfinishedWorkDuringASnapshot(t *testing.T) {
-	told := func(second int, node, what string) history.Event {
-		return note(second, history.FTold, node, history.Told{What: what})
+	logged := func(second int, node, what string) history.Event {
+		return note(second, history.FStep, node, history.Step{What: what})
 	}
-	sends := func(second int, node string) history.Event { return told(second, node, history.ToldSendsSnapshot) }
-	installs := func(second int, node string) history.Event { return told(second, node, history.ToldInstalledSnapshot) }
+	sends := func(second int, node string) history.Event { return logged(second, node, history.StepSendsSnapshot) }
+	installs := func(second int, node string) history.Event {
+		return logged(second, node, history.StepInstalledSnapshot)
+	}
 	behind := history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: 10 * time.Second}
 	expiry := history.Unfinished{Work: history.ExpiryWork, Leader: "n1", For: 10 * time.Second}
 
@@ -409,7 +411,7 @@ func TestUnfinishedWorkDuringASnapshot(t *testing.T) {
 		"a lease needs no transfer": {expiry, 1, []history.Event{sends(25, "n1")}, checking.Invalid},
 	} {
 		t.Run(name, func(t *testing.T) {
-			probe := history.Probe{Members: checktest.NodesUnderTest, Took: 12 * time.Second, Unfinished: &tt.work}
+			probe := history.Probe{Members: checktest.NodesUnderTest, Elapsed: 12 * time.Second, Unfinished: &tt.work}
 			run := stuckRun{
 				answers: func(string, string, int) bool { return true },
 				more: append(tt.steps,

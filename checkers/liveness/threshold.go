@@ -94,33 +94,33 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 		spread, measured = f.NewLeader, f.NewLeader.N > f.Unfinished
 	}
 	value := t.of(spread)
-	said := fmt.Sprintf("%s over %s", value.Round(time.Millisecond), prose.Count(spread.N, "fault"))
+	text := fmt.Sprintf("%s over %s", value.Round(time.Millisecond), prose.Count(spread.N, "fault"))
 	worst := value // if each unfinished failover had never ended
 	if t.metric == "failover" && f.Unfinished > 0 {
-		said += fmt.Sprintf(", of which %d had no new leader", f.Unfinished)
+		text += fmt.Sprintf(", of which %d had no new leader", f.Unfinished)
 		elected, _, _ := countedSamples(FailoverSamples(h), t.family)
 		worst = t.of(withPercentiles(append(elected, slices.Repeat([]interval{{0, history.Never}}, f.Unfinished)...)))
 	}
 	test, _ := h.Test()
-	said += prose.IfSet(", %s", TimingCaveat(test))
+	text += prose.IfSet(", %s", TimingCaveat(test))
 	starved := Starved(h)
 	if t.statistic == "max" { // one sample decides
 		starved = excuse.For(h).CauseDuring(excuse.Starved, spread.MostFrom, spread.MostFrom+spread.Most)
 	}
 	switch exceeded := t.exceeds(value); {
 	case exceeded && t.statistic != "max" && loadCutShort(h.Notes()):
-		return checking.Unknownf("%s is exceeded so far (%s), but the run was cut short", t.text, said).
+		return checking.Unknownf("%s is exceeded so far (%s), but the run was cut short", t.text, text).
 			Because(checking.CutShort)
 	case h.Notes().Shortened() != "" && (!exceeded || t.statistic != "max"):
-		return checking.Unknownf("%s is not decided (so far %s), because %s", t.text, said, h.Notes().Shortened()).
+		return checking.Unknownf("%s is not decided (so far %s), because %s", t.text, text, h.Notes().Shortened()).
 			Because(checking.TestedTooLittle)
 	case exceeded && starved != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
-		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, said, starved).Because(checking.TestedTooLittle)
+		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, text, starved).Because(checking.TestedTooLittle)
 	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
 		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write; use "+
-			"--load steady or raise --rate", t.text, said).Because(checking.TestedTooLittle)
+			"--load steady or raise --rate", t.text, text).Because(checking.TestedTooLittle)
 	case exceeded:
-		why := fmt.Sprintf("%s is exceeded: %s", t.text, said)
+		why := fmt.Sprintf("%s is exceeded: %s", t.text, text)
 		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{{
 			Anomaly: checking.Anomaly{Name: checking.ExceededThreshold, Why: why}, Variant: t.metric,
 			From: spread.MostFrom, At: spread.MostFrom + spread.Most,
@@ -136,12 +136,12 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 			}[t.metric], cmp.Or(t.family, "kill")).Because(checking.TestedTooLittle)
 	case t.exceeds(worst):
 		return checking.Unknownf("%s may be exceeded: at least %s; use faults that last longer than %s",
-			t.text, said, t.limit).Because(checking.TestedTooLittle)
+			t.text, text, t.limit).Because(checking.TestedTooLittle)
 	case t.metric == "downtime" && !t.holdsForCommits(h):
 		return checking.Unknownf("%s may be exceeded: at least %s, counting lease renewals and writes under a lock, "+
-			"which need no quorum; add the workload register", t.text, said)
+			"which need no quorum; add the workload register", t.text, text)
 	}
-	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, said)
+	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, text)
 }
 
 // loadCutShort reports whether a run ended under load. Its percentiles are then not final, but a maximum can only grow.

@@ -33,7 +33,7 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 
 		// The harness has seen the same. The verdict rests only on the history.
 		healthy := slices.ContainsFunc(periods, func(h healthyPeriod) bool { return h.covers(during, p.What.Members) })
-		elected := slices.ContainsFunc(j.notes.Claims, func(c history.Said[history.Claim]) bool {
+		elected := slices.ContainsFunc(j.notes.Claims, func(c history.Observed[history.Claim]) bool {
 			return c.At > during.from && c.At <= during.to
 		})
 		switch {
@@ -66,18 +66,19 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 // A server that logs only the installation may be sending one at any time.
 func (j *stallJudge) mayAwaitSnapshot(u history.Unfinished, during interval) (inTransit bool) {
 	logs := func(step string) bool {
-		isStep := func(t history.Said[history.Told]) bool { return t.What.What == step }
-		return j.notes.Test != nil && slices.Contains(j.notes.Test.Tells, step) || slices.ContainsFunc(j.notes.Told, isStep)
+		isStep := func(t history.Observed[history.Step]) bool { return t.What.What == step }
+		return j.notes.Test != nil && slices.Contains(j.notes.Test.StepKinds, step) ||
+			slices.ContainsFunc(j.notes.LoggedSteps, isStep)
 	}
-	if logs(history.ToldInstalledSnapshot) && !logs(history.ToldSendsSnapshot) {
+	if logs(history.StepInstalledSnapshot) && !logs(history.StepSendsSnapshot) {
 		return u.Node != ""
 	}
 
-	for _, t := range j.notes.Told {
+	for _, t := range j.notes.LoggedSteps {
 		switch {
-		case t.Node == u.Leader && t.What.What == history.ToldSendsSnapshot && t.At <= during.to:
+		case t.Node == u.Leader && t.What.What == history.StepSendsSnapshot && t.At <= during.to:
 			inTransit = true
-		case t.Node == u.Node && t.What.What == history.ToldInstalledSnapshot && t.At <= during.from:
+		case t.Node == u.Node && t.What.What == history.StepInstalledSnapshot && t.At <= during.from:
 			inTransit = false
 		}
 	}

@@ -20,7 +20,7 @@ var RestartedLeader = excuse.DeclarePrecondition(restartedLeaders, excuse.Rule{
 
 func restartedLeaders(l *excuse.Ledger) (all []excuse.Window) {
 	for _, w := range l.UntilSuccess(excuse.Restarts(l), commits) {
-		if i := slices.IndexFunc(l.Notes().Claims, func(c history.Said[history.Claim]) bool {
+		if i := slices.IndexFunc(l.Notes().Claims, func(c history.Observed[history.Claim]) bool {
 			return c.Node == w.Node && w.From <= c.At && c.At <= w.To
 		}); i >= 0 {
 			all = append(all, excuse.Window{Node: w.Node, From: l.Notes().Claims[i].At, To: w.To})
@@ -45,7 +45,7 @@ var RemovedMember = excuse.DeclarePrecondition(removals, excuse.Rule{
 
 func removals(l *excuse.Ledger) (all []excuse.Window) {
 	for _, f := range l.Notes().Faults {
-		for _, node := range f.Took.Erased {
+		for _, node := range f.Impact.Erased {
 			w := l.Erasure(f, node)
 			switch at, ok := l.Removed(w); {
 			case ok:

@@ -24,9 +24,9 @@ var SecondSnapshot = excuse.DeclarePrecondition(secondSnapshots, excuse.Rule{
 // secondSnapshots returns the periods in which a process has received a snapshot, and may not have applied the one
 // before it.
 func secondSnapshots(l *excuse.Ledger) (all []excuse.Window) {
-	previous := map[string]history.Said[history.Told]{} // by node
-	for _, t := range l.Notes().Told {
-		if t.What.What != history.ToldInstalledSnapshot {
+	previous := map[string]history.Observed[history.Step]{} // by node
+	for _, t := range l.Notes().LoggedSteps {
+		if t.What.What != history.StepInstalledSnapshot {
 			continue
 		}
 		first, ok := previous[t.Node]
@@ -47,10 +47,10 @@ func secondSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 }
 
 // appliedBy returns a time by which a node had applied a snapshot that it had received, or [history.Never].
-func appliedBy(l *excuse.Ledger, received history.Said[history.Told]) time.Duration {
+func appliedBy(l *excuse.Ledger, received history.Observed[history.Step]) time.Duration {
 	at := l.UntilSuccess([]excuse.Window{{Node: received.Node, To: received.At}}, commits)[0].To
-	for _, t := range l.Notes().Told {
-		saved := t.Node == received.Node && t.What.What == history.ToldSavedSnapshot
+	for _, t := range l.Notes().LoggedSteps {
+		saved := t.Node == received.Node && t.What.What == history.StepSavedSnapshot
 		if index := received.What.SnapshotIndex; saved && index != 0 && t.What.SnapshotIndex > index {
 			return min(at, t.At)
 		}
@@ -71,11 +71,11 @@ var OlderSnapshot = excuse.DeclarePrecondition(olderSnapshots, excuse.Rule{
 
 // olderSnapshots returns the periods in which the last snapshot that a node has stored is not its newest.
 func olderSnapshots(l *excuse.Ledger) (all []excuse.Window) {
-	received := map[string]history.Said[history.Told]{} // by node: the last installed snapshot
-	open := map[string]int{}                            // by node: an index of all
-	for _, t := range l.Notes().Told {
-		saved := t.What.What == history.ToldSavedSnapshot
-		if !saved && t.What.What != history.ToldInstalledSnapshot {
+	received := map[string]history.Observed[history.Step]{} // by node: the last installed snapshot
+	open := map[string]int{}                                // by node: an index of all
+	for _, t := range l.Notes().LoggedSteps {
+		saved := t.What.What == history.StepSavedSnapshot
+		if !saved && t.What.What != history.StepInstalledSnapshot {
 			continue
 		}
 		if i, ok := open[t.Node]; ok {
@@ -115,13 +115,13 @@ func lostSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 			Paths map[string][]string `json:"paths_lost"` // the first few; lost-names records none
 		}
 		_ = json.Unmarshal(f.Evidence, &seen) // other faults have no such evidence
-		received := func(t history.Said[history.Told]) bool {
+		received := func(t history.Observed[history.Step]) bool {
 			recent := f.Began-soon <= t.At && t.At <= excuse.ReadBy(f.InForce)
 			paths := seen.Paths[t.Node]
 			mayBeLost := seen.Lost[t.Node] > len(paths) || slices.ContainsFunc(paths, isReceivedSnapshot)
-			return t.What.What == history.ToldInstalledSnapshot && recent && mayBeLost
+			return t.What.What == history.StepInstalledSnapshot && recent && mayBeLost
 		}
-		if len(seen.Lost) > 0 && slices.ContainsFunc(l.Notes().Told, received) {
+		if len(seen.Lost) > 0 && slices.ContainsFunc(l.Notes().LoggedSteps, received) {
 			all = append(all, excuse.Window{Node: excuse.AnyNode, From: f.Began, To: history.Never})
 		}
 	}

@@ -23,7 +23,7 @@ func (c monotonic) Check(ctx context.Context, h *history.History) checking.Resul
 
 func (monotonic) check(b *budget.Budget, h *history.History) checking.Result {
 	notes := h.Notes()
-	last := map[string]history.Said[history.Status]{}
+	last := map[string]history.Observed[history.Status]{}
 	excuses := excuse.For(h)
 	compared := 0
 	for s := range checkutil.Budgeted(b, 0, slices.Values(notes.Statuses)) {
@@ -49,8 +49,8 @@ func (monotonic) check(b *budget.Budget, h *history.History) checking.Result {
 }
 
 // forgottenTerm returns the result for a term that decreased between two statuses of a node.
-func forgottenTerm(before, after history.Said[history.Status]) checking.Result {
-	inTerm := func(s history.Said[history.Status]) checking.Evidence {
+func forgottenTerm(before, after history.Observed[history.Status]) checking.Result {
+	inTerm := func(s history.Observed[history.Status]) checking.Evidence {
 		return checkutil.Observation(s.Index, s.Node, s.At, fmt.Sprintf("was in term %d", s.What.Term))
 	}
 	why := fmt.Sprintf("%s was in term %d at %s, and in term %d at %s", prose.Quote(after.Node), before.What.Term,

@@ -15,7 +15,7 @@ import (
 //
 // Writing an entry removes all later ones, so the log ends with the entry that was written last. If the node's snapshot
 // covers that entry, the log ends with the snapshot.
-func checkReload(r history.Said[history.Reload], excuses *excuse.Ledger) *checking.Finding {
+func checkReload(r history.Observed[history.Reload], excuses *excuse.Ledger) *checking.Finding {
 	stored, loaded := r.What.Stored, r.What.Loaded
 	covered := stored.LastIndex <= loaded.Snapshot
 	var variant string

@@ -279,13 +279,13 @@ func firstResponseAt(h *history.History, p logPosition) (at time.Duration, ok bo
 
 // agreedEarlier reports whether all states in earlier are equal, and two of their nodes differ in later.
 func agreedEarlier(earlier, later []ObservedState) bool {
-	said := make(map[string]string)
+	reported := make(map[string]string)
 	for _, s := range earlier {
-		said[s.Node] = s.Hash
+		reported[s.Node] = s.Hash
 	}
 	hashes := make(map[string]bool) // the later hashes of the nodes that were seen earlier
 	for _, s := range later {
-		if _, ok := said[s.Node]; ok {
+		if _, ok := reported[s.Node]; ok {
 			hashes[s.Hash] = true
 		}
 	}

@@ -53,7 +53,7 @@ func TestStateAfterAnOutdatedSnapshot(t *testing.T) {
 		checktest.AddNote(t, h, 1, history.Observer, history.FStatus, "n3", history.Status{Role: "follower", Commit: 9})
 		checktest.AddNote(t, h, 2, history.Observer, history.FMessage, "n1",
 			history.Message{Type: history.MessageSnapshot, To: "n3", Index: 5, Sent: checktest.Millis(2)})
-		checktest.AddNote(t, h, 3, history.Observer, history.FTold, "n3", history.Told{What: history.ToldInstalledSnapshot})
+		checktest.AddNote(t, h, 3, history.Observer, history.FStep, "n3", history.Step{What: history.StepInstalledSnapshot})
 		for _, node := range nodes {
 			hash := history.Hash{Part: c.part, Revision: 9, Sum: "new"}
 			if node == c.odd {

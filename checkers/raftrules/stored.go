@@ -126,7 +126,7 @@ type entryBlock [blockEntries]struct {
 // for any two readings, whenever they were made and whether or not the entry was committed. Equality is transitive, so
 // it is enough to compare each copy with the first.
 type storedEntries struct {
-	notes    []history.Said[history.Stored]
+	notes    []history.Observed[history.Stored]
 	blocks   map[blockKey]*entryBlock
 	compared int
 }
@@ -157,8 +157,8 @@ func (c *storedEntries) read(b *budget.Budget, i int) (first *checking.Finding) 
 	return first
 }
 
-func mismatch(one, other history.Said[history.Stored], index, term uint64, sum, otherSum uint32) *checking.Finding {
-	had := func(s history.Said[history.Stored], sum uint32) checking.Evidence {
+func mismatch(one, other history.Observed[history.Stored], index, term uint64, sum, otherSum uint32) *checking.Finding {
+	had := func(s history.Observed[history.Stored], sum uint32) checking.Evidence {
 		return checkutil.Observation(s.Index, s.Node, s.At, fmt.Sprintf("had entry %d of term %d with checksum %08x",
 			index, term, sum))
 	}

@@ -15,7 +15,7 @@ import (
 
 // A reading has the terms and votes that were on a node's disk at one time.
 type reading struct {
-	history.Said[history.Stored]
+	history.Observed[history.Stored]
 	votes map[uint64]history.HardState // by term
 }
 
@@ -48,7 +48,7 @@ func newStoredVotes(notes *history.Notes) *storedVotes {
 // The states of one reading are in the order in which the node wrote them, so each must follow from the one before. Two
 // readings may overlap, so only the last state of the earlier one is compared with the later reading: with its vote in
 // the same term if it has one, and otherwise with its last state.
-func (v *storedVotes) read(s history.Said[history.Stored]) *checking.Finding {
+func (v *storedVotes) read(s history.Observed[history.Stored]) *checking.Finding {
 	states := s.What.States
 	if len(states) == 0 {
 		return nil
@@ -129,7 +129,7 @@ func (v *storedVotes) describe(s history.HardState) string {
 //  3. A node whose reading lacks the vote for none of these reasons did not store it. Every other node may have,
 //     including one that was not read. If those are fewer than the smallest possible quorum, the winner counted a vote
 //     that was not stored, or had too few.
-func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim]) *checking.Finding {
+func (v *storedVotes) elected(b *budget.Budget, claim history.Observed[history.Claim]) *checking.Finding {
 	nodes, term := v.notes.MembersAt(-1), claim.What.Term
 	quorum := v.leastQuorum(claim.At)
 	if len(nodes) < 2 { // a single node may lead before it has stored anything
@@ -187,10 +187,10 @@ func (v *storedVotes) elected(b *budget.Budget, claim history.Said[history.Claim
 
 // superseded counts the readings that may have a later term in place of a vote for the winner. That term was stored
 // before the vote was sent, and so before the claim.
-func (v *storedVotes) superseded(b *budget.Budget, readings []reading, claim history.Said[history.Claim]) (n int) {
+func (v *storedVotes) superseded(b *budget.Budget, readings []reading, claim history.Observed[history.Claim]) (n int) {
 	for _, r := range readings {
 		b.Step(len(v.notes.Statuses) + len(v.notes.Messages))
-		stayed := slices.ContainsFunc(v.notes.Statuses, func(s history.Said[history.Status]) bool {
+		stayed := slices.ContainsFunc(v.notes.Statuses, func(s history.Observed[history.Status]) bool {
 			return s.Node == r.Node && !s.What.Vague && s.What.Term <= claim.What.Term &&
 				s.At > claim.At+checkutil.MaxStatusDelay
 		})
@@ -203,7 +203,7 @@ func (v *storedVotes) superseded(b *budget.Budget, readings []reading, claim his
 
 // mayHaveLostVote reports whether a fault explains why a reading lacks a vote. The disk of a member that was replaced
 // is intact, so it has every vote for a term that began afterwards.
-func (v *storedVotes) mayHaveLostVote(node string, claim history.Said[history.Claim], r reading) bool {
+func (v *storedVotes) mayHaveLostVote(node string, claim history.Observed[history.Claim], r reading) bool {
 	if v.excuses.Covers(excuse.LostSyncedData, node, r.At, r.At) {
 		return true
 	}
@@ -211,7 +211,7 @@ func (v *storedVotes) mayHaveLostVote(node string, claim history.Said[history.Cl
 }
 
 // beforeCandidacy returns a time at which the winner of an election had not yet asked for its votes.
-func (v *storedVotes) beforeCandidacy(claim history.Said[history.Claim]) (at time.Duration) {
+func (v *storedVotes) beforeCandidacy(claim history.Observed[history.Claim]) (at time.Duration) {
 	for _, s := range v.notes.Statuses {
 		if s.Index < claim.Index && s.Node == claim.Node && s.What.Term < claim.What.Term && !s.What.Vague {
 			at = s.At - checkutil.MaxStatusDelay

@@ -92,7 +92,7 @@ func (w *tapHistory) restart(node string) { w.started[node] = w.now() - time.Mil
 
 func (w *tapHistory) wipe(node string) {
 	id, impact := len(w.events), history.Impact{Down: []string{node}, Erased: []string{node}}
-	w.add(history.Nemesis, history.Invoke, "x", "", history.FaultEvent{ID: id, Fault: []byte(`{}`), Takes: &impact})
+	w.add(history.Nemesis, history.Invoke, "x", "", history.FaultEvent{ID: id, Fault: []byte(`{}`), DeclaredImpact: &impact})
 	w.add(history.Nemesis, history.OK, "x", "", history.FaultEvent{ID: id, Evidence: []byte(`{"a":1}`)})
 	w.add(history.Nemesis, history.Invoke, history.FHeal, "", history.FaultEvent{ID: id})
 	w.restart(node)
@@ -187,7 +187,7 @@ func TestWireRules(t *testing.T) {
 		{"a commit by a quorum", fullTap, func(w *tapHistory) { w.commit("n1", 2, 4, "n1", "n3") }, ""},
 		{"a commit alone, by a leader that is being removed", fullTap, func(w *tapHistory) {
 			impact := history.Impact{Down: []string{"n1"}, Erased: []string{"n1"}}
-			w.add(history.Nemesis, history.Invoke, "remove", "", history.FaultEvent{ID: 99, Fault: []byte(`{}`), Takes: &impact})
+			w.add(history.Nemesis, history.Invoke, "remove", "", history.FaultEvent{ID: 99, Fault: []byte(`{}`), DeclaredImpact: &impact})
 			w.commit("n1", 2, 4, "n1")
 			w.add(history.Controller, history.Note, history.FMembers, "", history.Members{Nodes: []string{"n2", "n3"}})
 		}, "missing-quorum/commit"},

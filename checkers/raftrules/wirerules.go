@@ -14,7 +14,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-type wireNote = history.Said[history.Message]
+type wireNote = history.Observed[history.Message]
 
 // nodeTerm is a node in a term.
 type nodeTerm struct {
@@ -33,7 +33,7 @@ type raftRules struct {
 	budget  *budget.Budget
 	notes   *history.Notes
 	tap     history.Tap
-	loss    *history.Said[history.Tap] // the tap's first loss, or nil
+	loss    *history.Observed[history.Tap] // the tap's first loss, or nil
 	excuses *excuse.Ledger
 
 	leaders   []wireNote                 // the first message of each leader of each term
@@ -62,7 +62,7 @@ func newRaftRules(b *budget.Budget, notes *history.Notes) *raftRules {
 		acked: map[string]wireNote{}, snapshot: map[string]uint64{}, reached: map[string][]wireNote{},
 		entered: map[nodeTerm]time.Duration{}, matched: map[nodeTerm]wireNote{},
 	}
-	if i := slices.IndexFunc(notes.Taps, func(t history.Said[history.Tap]) bool { return t.What.Lost != "" }); i >= 0 {
+	if i := slices.IndexFunc(notes.Taps, func(t history.Observed[history.Tap]) bool { return t.What.Lost != "" }); i >= 0 {
 		r.loss = &notes.Taps[i]
 	}
 	return r

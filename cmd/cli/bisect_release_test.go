@@ -59,9 +59,9 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), "git", args...)
 		cmd.Dir = tree
 		cmd.Env = append(os.Environ(), "GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_CONFIG_NOSYSTEM=1", "LC_ALL=C")
-		said, err := cmd.CombinedOutput()
-		require.NoError(t, err, "%s", said)
-		return string(said)
+		output, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", output)
+		return string(output)
 	}
 
 	require.NoError(t, os.CopyFS(tree, os.DirFS("testdata/cached")))
@@ -91,17 +91,17 @@ func TestGitBisectFindsTheGuiltyCommit(t *testing.T) {
 	require.NoError(t, r.Write(file)) // its rate is then measured at the bad commit
 
 	git("bisect", "start", "HEAD", fmt.Sprint("HEAD~", commits-1))
-	said := git("bisect", "run", self, "repeat", file, "--bisect", "-o", filepath.Join(out, "bisect"))
+	text := git("bisect", "run", self, "repeat", file, "--bisect", "-o", filepath.Join(out, "bisect"))
 	log := git("bisect", "log")
-	t.Log(said, log)
+	t.Log(text, log)
 	for verdict, commit := range map[string]int{"first bad commit": guiltyCommit, "good": guiltyCommit - 1} {
 		require.Regexp(t, fmt.Sprintf(`(?m)^# %s: \[\w+\] revision %d$`, verdict, commit), log)
 	}
 	for _, commit := range []int{brokenCommit, crashCommit, staleCommit} {
 		require.Regexp(t, fmt.Sprintf(`(?m)^# skip: \[\w+\] revision %d$`, commit), log)
 	}
-	require.Contains(t, said, "s.cache.forget undefined")
-	require.Contains(t, said, "another finding, which does not count: log/panic")
+	require.Contains(t, text, "s.cache.forget undefined")
+	require.Contains(t, text, "another finding, which does not count: log/panic")
 }
 
 func TestAFailpointThatHasMovedIsNoFix(t *testing.T) {

@@ -64,9 +64,9 @@ func TestEveryBugIsFound(t *testing.T) {
 			if *bugSeeds == 1 { // with more seeds, the rates are a measurement, which needs the whole machine
 				clitest.Parallel(t)
 			}
-			var took []time.Duration
+			var durations []time.Duration
 			runs := 0
-			for runs < *bugSeeds || len(took) == 0 && runs < leastSeeds {
+			for runs < *bugSeeds || len(durations) == 0 && runs < leastSeeds {
 				runs++
 				args := append([]string{"run", "-q", "-o", t.TempDir(), "--seed", fmt.Sprint(runs)}, bug.Args()...)
 				code, stdout, stderr := typed(t, append(args, "--fail-fast-on", targetset.Finders(bug.Bug)[0])...)
@@ -77,14 +77,14 @@ func TestEveryBugIsFound(t *testing.T) {
 				require.Equal(t, child.Invalid, code, "seed %d\n%s%s", runs, stdout, stderr)
 				at, by, why := firstFinding(t, lastLine(stdout))
 				t.Logf("seed %d: found at %v by %v: %s", runs, at.Round(time.Millisecond), by, why)
-				took = append(took, at)
+				durations = append(durations, at)
 				if !slices.ContainsFunc(by, func(name string) bool { return slices.Contains(targetset.Finders(bug.Bug), name) }) {
 					t.Errorf("seed %d: found by %v, not by %v", runs, by, targetset.Finders(bug.Bug))
 				}
 			}
-			require.NotEmpty(t, took, "not found in %d runs", runs)
-			slices.Sort(took)
-			t.Logf("found in %d of %d runs, after %v of load (median)", len(took), runs, took[len(took)/2].Round(time.Millisecond))
+			require.NotEmpty(t, durations, "not found in %d runs", runs)
+			slices.Sort(durations)
+			t.Logf("found in %d of %d runs, after %v of load (median)", len(durations), runs, durations[len(durations)/2].Round(time.Millisecond))
 		})
 	}
 }

@@ -194,19 +194,19 @@ func TestWithoutAnEngine(t *testing.T) {
 	without := func(args ...string) (int, string) {
 		cmd := exec.Command(os.Args[0], args...)
 		cmd.Env = append(os.Environ(), "DOCKER_HOST=unix:///nowhere/docker.sock")
-		var said bytes.Buffer
-		cmd.Stdout, cmd.Stderr = &said, &said
+		var output bytes.Buffer
+		cmd.Stdout, cmd.Stderr = &output, &output
 		_ = cmd.Run()
-		return cmd.ProcessState.ExitCode(), said.String()
+		return cmd.ProcessState.ExitCode(), output.String()
 	}
 	dir := t.TempDir()
-	code, said := without("run", "-o", dir, "--target", "etcd", "--fleet", "docker")
+	code, text := without("run", "-o", dir, "--target", "etcd", "--fleet", "docker")
 	require.Equal(t, child.Error, code)
-	require.Contains(t, said, "no container engine")
-	require.Contains(t, said, "'sunder doctor' says what is missing")
-	code, said = without("doctor")
+	require.Contains(t, text, "no container engine")
+	require.Contains(t, text, "'sunder doctor' says what is missing")
+	code, text = without("doctor")
 	require.Equal(t, child.Valid, code)
-	require.Regexp(t, `(?m)^no   engine `, said)
+	require.Regexp(t, `(?m)^no   engine `, text)
 	entries, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	require.Empty(t, entries, "nothing was run")

@@ -22,7 +22,7 @@ func (a app) completions() map[string][]string {
 		"workload": sorted(a.Workloads),
 		"nemesis":  spec.NemesisNames(a.Nemeses),
 		"profile":  sorted(spec.Profiles),
-		"load":     {spec.LoadSteady, spec.LoadTides},
+		"load":     {spec.LoadSteady, spec.LoadVariable},
 		"bug":      bugs,
 		"checker":  sorted(a.Checkers),
 		"format":   {string(cmdline.Text), string(cmdline.JSON)},

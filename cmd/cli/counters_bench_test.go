@@ -26,9 +26,9 @@ func BenchmarkCounters(b *testing.B) {
 		b.Skip("it needs -counters.baseline")
 	}
 	server := filepath.Base(*uncounted)
-	code, said := ran(b, "", "build", server)
-	require.Equal(b, child.Valid, code, said)
-	words := strings.Fields(said)
+	code, text := ran(b, "", "build", server)
+	require.Equal(b, child.Valid, code, text)
+	words := strings.Fields(text)
 	programs := map[string]string{"baseline": *uncounted, "counted": words[len(words)-1]}
 
 	const rounds = 4

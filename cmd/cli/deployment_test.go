@@ -49,7 +49,7 @@ func TestTheEnvironmentCannotMoveEtcd(t *testing.T) {
 // Only the server knows that these values are wrong.
 func TestAServerThatRejectsItsSettingsIsQuoted(t *testing.T) {
 	clitest.Parallel(t)
-	for target, c := range map[string]struct{ text, said string }{
+	for target, c := range map[string]struct{ text, printed string }{
 		"etcd":   {"ETCD_NAME=a\nGOMEMLIMIT=1GB\n", "malformed GOMEMLIMIT"},
 		"consul": {"performance { raft_multiplier = 11 }", "raft_multiplier cannot be 11"},
 	} {
@@ -57,6 +57,6 @@ func TestAServerThatRejectsItsSettingsIsQuoted(t *testing.T) {
 		code, _, stderr := typed(t, "run", "-o", t.TempDir(), "--fleet", "netns", "--nodes", "3", "--target", target,
 			"--server-config", writeFile(t, "file", c.text))
 		require.Equal(t, child.Usage, code, stderr)
-		require.Regexp(t, "the server rejects your settings; n. said.*"+c.said, unwrapped(stderr))
+		require.Regexp(t, "the server rejects your settings; n. said.*"+c.printed, unwrapped(stderr))
 	}
 }

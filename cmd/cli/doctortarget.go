@@ -113,7 +113,7 @@ func (t *trialFlags) run(cmd *cobra.Command, a app, timeout time.Duration, forma
 	if test.Fleet, _, err = fleet.Open(ctx, p.Config); err != nil {
 		return errors.Join(err, os.RemoveAll(test.Dir))
 	}
-	test.Lanes, test.Hands = sunder.NoFaults(), harness.NewInteractive()
+	test.Lanes, test.Interactive = sunder.NoFaults(), harness.NewInteractive()
 	complete, err := sunder.WithDefaults(test)
 	if err != nil {
 		return errors.Join(err, test.Fleet.Close(), os.RemoveAll(test.Dir))

@@ -23,8 +23,8 @@ import (
 // benchmarkRun runs etcd on three nodes without a limit on the rate, and returns the history.
 func benchmarkRun(b *testing.B, flags string) *history.History {
 	out := b.TempDir()
-	code, said := ran(b, "", strings.Fields("run --target etcd --profile fixed --nodes 3 --rate 0 -o "+out+" "+flags)...)
-	require.Equal(b, child.Valid, code, said)
+	code, text := ran(b, "", strings.Fields("run --target etcd --profile fixed --nodes 3 --rate 0 -o "+out+" "+flags)...)
+	require.Equal(b, child.Valid, code, text)
 	h, _, err := history.ReadDir(filepath.Join(out, "latest"))
 	require.NoError(b, err)
 	return h

@@ -39,18 +39,18 @@ func TestFormerNemesisInARun(t *testing.T) {
 	require.Equal(t, "random-faults", h.Notes().Test.Options["nemesis"])
 	require.NotEmpty(t, h.Notes().Faults)
 	for _, f := range h.Notes().Faults {
-		require.Equal(t, "random-faults", f.Lane)
+		require.Equal(t, "random-faults", f.Stream)
 	}
 
 	schedule, err := Default().Nemeses.ReadSchedule(formerRun)
 	require.NoError(t, err)
-	require.Equal(t, "random-faults", schedule.Faults[0].Lane)
+	require.Equal(t, "random-faults", schedule.Faults[0].Stream)
 
 	requireExit(t, child.Valid, "report", formerRun)
 	require.Equal(t, 2, history.VersionOf(storedBytes(t, formerRun, reports.ResultsFile), "schema"))
 	after, err := reports.ReadSummary(formerRun)
 	require.NoError(t, err)
-	require.Equal(t, reports.Found{Summary: before}.Cell(), reports.Found{Summary: after}.Cell())
+	require.Equal(t, reports.Found{Summary: before}.TestCaseKey(), reports.Found{Summary: after}.TestCaseKey())
 }
 
 func TestFormerNemesisKeepsARate(t *testing.T) {

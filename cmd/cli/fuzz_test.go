@@ -56,8 +56,8 @@ func FuzzLogLine(f *testing.F) {
 		for _, system := range targets {
 			_, claims := system.Claim(line)
 			if teller, ok := system.(target.StepParser); ok {
-				if told, ok := teller.Tell(line); ok {
-					require.Contains(t, teller.Tells(), told.What)
+				if step, ok := teller.ParseStep(line); ok {
+					require.Contains(t, teller.StepKinds(), step.What)
 				}
 			}
 			if alarmer, ok := system.(target.AlarmParser); ok {

@@ -27,11 +27,11 @@ func TestGallery(t *testing.T) {
 	entries := galleryEntry.FindAllStringSubmatch(string(storedBytes(t, root, "docs", "start", "reports.md")), -1)
 	gallery, err := app{Catalogue: Default()}.readSuite("gallery")
 	require.NoError(t, err)
-	require.Len(t, entries, len(gallery.Cells))
+	require.Len(t, entries, len(gallery.TestCases))
 	for i, e := range entries {
 		class, picture := strings.ToLower(e[1]), filepath.Join(root, "docs", e[2])
 		if *takePictures {
-			t.Run(class, func(t *testing.T) { takePicture(t, class, gallery.Cells[i], picture) })
+			t.Run(class, func(t *testing.T) { takePicture(t, class, gallery.TestCases[i], picture) })
 			continue
 		}
 		require.FileExists(t, picture)
@@ -39,7 +39,7 @@ func TestGallery(t *testing.T) {
 }
 
 // takePicture tries the given seed and the next two, because a run may find a worse violation than the wanted one.
-func takePicture(t *testing.T, class string, c suite.Cell, picture string) {
+func takePicture(t *testing.T, class string, c suite.TestCase, picture string) {
 	report, found := "", []string(nil)
 	for more := 0; !slices.Contains(found, class); more++ {
 		require.Less(t, more, 3, "found in place of it: %q", found)

@@ -83,7 +83,7 @@ func (f *listFlags) run(cmd *cobra.Command, part string) error {
 		for _, b := range f.bugs() {
 			p.Item(b.Name+": ", fmt.Sprintf("%s (%s; %s)", b.About, b.Layer, b.Source))
 			command := b.Command()
-			if b.NeedsSearch() && b.Hunt == "" {
+			if b.NeedsSearch() && b.ReproduceWith == "" {
 				command += "    # not known to find it"
 			}
 			fmt.Fprintf(p, "    %s\n", command) // not wrapped, so that it can be copied
@@ -99,11 +99,11 @@ func (f *listFlags) run(cmd *cobra.Command, part string) error {
 	for _, e := range entries {
 		rows = append(rows, console.Row{Name: e.Name, Text: e.About})
 		if family := f.Nemeses[e.Name]; part == "nemeses" {
-			if len(family.Shapes) > 0 {
-				rows = append(rows, console.Row{Text: "variants: " + strings.Join(family.Shapes, ", ")})
+			if len(family.Variants) > 0 {
+				rows = append(rows, console.Row{Text: "variants: " + strings.Join(family.Variants, ", ")})
 			}
-			if len(family.Aims) > 0 {
-				rows = append(rows, console.Row{Text: "selectors: " + strings.Join(family.Aims, ", ")})
+			if len(family.Selectors) > 0 {
+				rows = append(rows, console.Row{Text: "selectors: " + strings.Join(family.Selectors, ", ")})
 			}
 		}
 	}

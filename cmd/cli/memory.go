@@ -198,7 +198,7 @@ func (a app) repeatOf(e tracking.Example, dir string, tonight []string) (run rep
 	}
 
 	run.Reproducer = reproducer.Reproducer{Finding: e.Signature, Schedule: stored.Schedule}.With(a.changed(options))
-	run.Reproducer.NoteOrigins(p.Test.About.Drawn)
+	run.Reproducer.NoteOrigins(p.Test.About.Randomized)
 	run.Pin = slices.DeleteFunc(slices.Clone(tonight), func(arg string) bool {
 		return !strings.HasPrefix(arg, "--check-") && !strings.HasPrefix(arg, "--"+spec.PinFlag+"=")
 	})
@@ -273,9 +273,9 @@ func longest(t *harness.Test) time.Duration {
 // repeatFindings repeats the open findings of a suite, after its test cases. own are those of this shard, and all those
 // of the file.
 func (f *suiteFlags) repeatFindings(
-	cmd *cobra.Command, d *record.Dir, deadline time.Time, own, all []suite.Cell,
+	cmd *cobra.Command, d *record.Dir, deadline time.Time, own, all []suite.TestCase,
 ) error {
-	share := cmp.Or(f.budget/repeats.Share, d.Job().Took/(repeats.Share-1))
+	share := cmp.Or(f.budget/repeats.Share, d.Job().Elapsed/(repeats.Share-1))
 	left := time.Duration(math.MaxInt64)
 	if !deadline.IsZero() {
 		left = time.Until(deadline)
@@ -287,7 +287,7 @@ func (f *suiteFlags) repeatFindings(
 		if err != nil {
 			return run, err
 		}
-		i := slices.IndexFunc(own, func(c suite.Cell) bool { return c.Class() == class })
+		i := slices.IndexFunc(own, func(c suite.TestCase) bool { return c.Class() == class })
 		if i < 0 {
 			return run, repeats.ErrOtherShard
 		}
@@ -300,7 +300,7 @@ func (f *suiteFlags) repeatFindings(
 
 // classFor returns the class of the test cases that repeat a source: its own or, if the suite has changed since, the
 // most similar one with the same target. Those with the source's server come first, because another may lack the bug.
-func (f *suiteFlags) classFor(target string, s tracking.Source, all []suite.Cell) (best string, err error) {
+func (f *suiteFlags) classFor(target string, s tracking.Source, all []suite.TestCase) (best string, err error) {
 	const otherServer = 1000 // outweighs any name
 	class := cmp.Or(s.StandIn, s.Class)
 	words := func(class string) []string {

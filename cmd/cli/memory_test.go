@@ -95,11 +95,11 @@ func TestAFindingIsRepeatedByTheMostSimilarTestCase(t *testing.T) {
 	f := suiteFlags{Catalogue: Default()}
 	s, err := f.readSuite(writeFile(t, "s.yaml", "runs: [{target: [raft, etcd@v3.5.35, etcd@v3.6.16], nemesis: [pause, kill]}]"))
 	require.NoError(t, err)
-	class, err := f.classFor("etcd", tracking.Source{Class: "etcd@v3.6.15/auto/register/kill"}, s.Cells)
+	class, err := f.classFor("etcd", tracking.Source{Class: "etcd@v3.6.15/auto/register/kill"}, s.TestCases)
 	require.NoError(t, err)
 	require.Equal(t, "etcd@v3.6.16/auto/(default)/kill", class)
 
-	_, err = f.classFor("consul", tracking.Source{Class: class}, s.Cells)
+	_, err = f.classFor("consul", tracking.Source{Class: class}, s.TestCases)
 	require.ErrorIs(t, err, repeats.ErrNoTarget)
 }
 
@@ -117,7 +117,7 @@ func TestAFindingIsRepeatedOnItsOwnServer(t *testing.T) {
 			require.NoError(t, err)
 
 			source := tracking.Source{Class: "a", Server: tt.server, Deployment: tt.deployment}
-			class, err := f.classFor(tracking.TargetOf(tt.server), source, s.Cells)
+			class, err := f.classFor(tracking.TargetOf(tt.server), source, s.TestCases)
 			require.NoError(t, err)
 			require.Equal(t, "a/"+tt.own, class)
 		})
@@ -135,7 +135,7 @@ func TestBadFlagsOfTheMemory(t *testing.T) {
 func TestARepeatHasTheRaceDetectorOfItsExample(t *testing.T) {
 	a := app{Catalogue: Default()}
 	var recorded, earlier, plain tracking.Example
-	recorded.Had = &reports.Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}
+	recorded.Conditions = &reports.Conditions{Instruments: []checking.Instrument{checking.RaceDetector}}
 	earlier.Raced = true
 	for want, examples := range map[string][]tracking.Example{"etcd@v3.6.16+race": {recorded, earlier}, "etcd@v3.6.16": {plain}} {
 		for _, example := range examples {
@@ -189,7 +189,7 @@ func TestASuiteRecordsTheBuildOfEachTestCase(t *testing.T) {
 	require.NoError(t, err)
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
-	_, builds := f.identify(cmd, s.Cells)
+	_, builds := f.identify(cmd, s.TestCases)
 	require.NotEmpty(t, builds["a"])
 	require.Equal(t, map[string]string{"a": builds["a"], "b": "", "c": builds["a"]}, builds)
 }

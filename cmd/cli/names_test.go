@@ -46,10 +46,10 @@ runs: [{name: quiet, fleet: local, nemesis: none, workload: `+workload+"}]")
 	runs, err := reports.ReadRuns(nights)
 	require.NoError(t, err)
 	require.Len(t, runs.List, 2)
-	require.Equal(t, runs.List[0].Cell(), runs.List[1].Cell())
+	require.Equal(t, runs.List[0].TestCaseKey(), runs.List[1].TestCaseKey())
 
 	unnamed := func(workload string, random bool) string {
-		return reports.Found{Workload: workload, AnyWorkload: random}.Cell()
+		return reports.Found{Workload: workload, AnyWorkload: random}.TestCaseKey()
 	}
 	require.Equal(t, unnamed("kv", true), unnamed("lease", true))
 	require.NotEqual(t, unnamed("kv", false), unnamed("lease", false))

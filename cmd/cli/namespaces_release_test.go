@@ -196,15 +196,15 @@ func TestInsideAContainer(t *testing.T) {
 		args := append([]string{"run", "--rm", "--tmpfs", "/runs:mode=1777"}, options...)
 		cmd := exec.CommandContext(t.Context(), "docker", append(append(args, image), short(t, "--target", "raft",
 			"--fleet", "netns", "--nodes", "3", "-o", "/runs")...)...)
-		said, _ := cmd.CombinedOutput()
-		return cmd.ProcessState.ExitCode(), string(said)
+		output, _ := cmd.CombinedOutput()
+		return cmd.ProcessState.ExitCode(), string(output)
 	}
-	code, said := run()
-	require.Equal(t, child.Error, code, said)
-	require.Contains(t, said, "start it with --security-opt seccomp=unconfined --security-opt apparmor=unconfined")
+	code, text := run()
+	require.Equal(t, child.Error, code, text)
+	require.Contains(t, text, "start it with --security-opt seccomp=unconfined --security-opt apparmor=unconfined")
 	named := []string{"--security-opt", "seccomp=unconfined", "--security-opt", "apparmor=unconfined"}
 	for _, more := range [][]string{nil, {"--security-opt", "systempaths=unconfined"}, {"--user", "1000:1000"}} {
-		code, said = clitest.RetryStarved(t, func() (int, string) { return run(append(more, named...)...) })
-		require.Equal(t, child.Valid, code, said)
+		code, text = clitest.RetryStarved(t, func() (int, string) { return run(append(more, named...)...) })
+		require.Equal(t, child.Valid, code, text)
 	}
 }

@@ -60,12 +60,12 @@ func TestTargetsInNamespaces(t *testing.T) {
 	needNamespaces(t, "etcd", "consul", "nats", "redis", "zookeeper")
 	clitest.Parallel(t)
 	if !netns.Inside() {
-		var said bytes.Buffer
-		code, err := netns.Enter(t.Context(), []string{"-test.run=^TestTargetsInNamespaces$", "-test.v"}, nil, &said, &said)
+		var output bytes.Buffer
+		code, err := netns.Enter(t.Context(), []string{"-test.run=^TestTargetsInNamespaces$", "-test.v"}, nil, &output, &output)
 		require.NoError(t, err)
-		require.Zero(t, code, said.String())
+		require.Zero(t, code, output.String())
 		for name := range Default().Targets {
-			require.Contains(t, said.String(), "--- PASS: TestTargetsInNamespaces/"+name)
+			require.Contains(t, output.String(), "--- PASS: TestTargetsInNamespaces/"+name)
 		}
 		return
 	}
@@ -154,12 +154,12 @@ func TestInteractiveClusterInNamespaces(t *testing.T) {
 	needNamespaces(t)
 	clitest.NeedTools(t, "nsenter", "pgrep", "python3")
 	out := t.TempDir()
-	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--fleet", "netns")
-	require.Zero(t, code, said)
+	code, text := ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--fleet", "netns")
+	require.Zero(t, code, text)
 	dir := filepath.Join(out, "latest")
 	t.Cleanup(func() { _, _ = ran(t, "", "down", "--run", dir) })
-	door := regexp.MustCompile(`(?m)^  (nsenter .*) curl (http:.*)$`).FindStringSubmatch(said)
-	require.NotNil(t, door, said)
+	door := regexp.MustCompile(`(?m)^  (nsenter .*) curl (http:.*)$`).FindStringSubmatch(text)
+	require.NotNil(t, door, text)
 	ask := fmt.Sprintf("%s python3 -c 'import urllib.request; print(urllib.request.urlopen(%q).read())'", door[1], door[2])
 	require.EventuallyWithT(t, func(c *assert.CollectT) { // a busy machine may be in an election
 		answer, err := exec.Command("sh", "-c", ask).CombinedOutput()

@@ -96,13 +96,13 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 
 	script, err := filepath.Abs(nightlyScript)
 	require.NoError(t, err)
-	var said bytes.Buffer
+	var output bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), script, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), fmt.Sprint("SEED=", seed),
 		"DOCKER_HOST=unix://"+filepath.Join(dir, "docker.sock"), "GITHUB_ACTIONS=", "CI=true")
-	cmd.Stdout = &said
-	cmd.Stderr = &said
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	require.NoError(t, cmd.Start())
 
 	allBegun := func() bool {
@@ -117,11 +117,11 @@ func (n playedNight) play(t *testing.T, dir string, seed int) {
 	}
 
 	err = cmd.Wait()
-	t.Log(said.String())
+	t.Log(output.String())
 	require.Equal(t, n.code, cmd.ProcessState.ExitCode(), err)
 	require.True(t, allBegun(), "there were fewer runs than planned")
 	if n.suite == "" {
-		require.Equal(t, len(strings.Fields(n.repeats)), strings.Count(said.String(), "\nrepeat of "))
+		require.Equal(t, len(strings.Fields(n.repeats)), strings.Count(output.String(), "\nrepeat of "))
 	}
 }
 

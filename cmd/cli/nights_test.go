@@ -250,8 +250,8 @@ echo "$2" >"$6/junit.xml" && exit "${code:-0}"`))
 	for day := 1; day <= 8; day++ {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, "runs", fmt.Sprintf("night-2999010%dT000000-abcdef", day)), 0o755))
 	}
-	said, err := exec.CommandContext(t.Context(), nightlyScript, "quick", dir).CombinedOutput()
-	require.NoError(t, err, "%s", said)
+	printed, err := exec.CommandContext(t.Context(), nightlyScript, "quick", dir).CombinedOutput()
+	require.NoError(t, err, "%s", printed)
 	require.Equal(t, "quick\n", string(storedBytes(t, dir, "latest", reports.JUnitFile)))
 
 	_, err = opener.WriteString("\n")

@@ -35,7 +35,7 @@ func TestOneNodeHasNoFailover(t *testing.T) {
 
 func TestASuiteWaitsForAllFailovers(t *testing.T) {
 	a := app{Catalogue: Default()}
-	c := suite.Cell{}
+	c := suite.TestCase{}
 	c.Target, c.Fleet, c.Workload, c.Nemesis = "consul", "auto", "register", "failover:25"
 	require.Greater(t, a.atMost(c), 100*30*time.Second)
 	c.Nemesis = "kill"

@@ -31,21 +31,21 @@ var features = map[string][]string{
 type combination map[string]string
 
 // combinationOf returns the features of the test that a test case plans.
-func combinationOf(t *testing.T, cell suite.Cell) combination {
-	f, test := planRun(t, cell.Args()...)
-	target, versions, _ := strings.Cut(cell.Target, "@")
+func combinationOf(t *testing.T, testCase suite.TestCase) combination {
+	f, test := planRun(t, testCase.Args()...)
+	target, versions, _ := strings.Cut(testCase.Target, "@")
 	check := f.check.Options(io.Discard)
 	c := combination{"target": target, "fleet": test.About.Fleet, "promise": string(check.ConsistencyModel)}
 	if example, ok := strings.CutPrefix(target, targetset.ExamplePrefix); ok {
 		c["target"], c["promise"] = "file", strings.TrimPrefix(example, "store")
 	}
-	tls := cell.Flags["tls"] == "true"
+	tls := testCase.Flags["tls"] == "true"
 	for _, s := range test.About.Settings {
 		tls = tls || strings.HasSuffix(s.Value, "cert.pem")
 	}
 	for name, on := range map[string]bool{
 		"config": len(test.About.Settings) > 0, "tls": tls, "speed": test.Speed > 1, "restore": test.Restore,
-		"upgrade":   strings.Contains(versions, ",") && strings.HasPrefix(cell.Nemesis, "upgrade"),
+		"upgrade":   strings.Contains(versions, ",") && strings.HasPrefix(testCase.Nemesis, "upgrade"),
 		"threshold": len(check.Thresholds) > 0, "accept": len(check.Accepted) > 0,
 	} {
 		if on {
@@ -128,9 +128,9 @@ func TestPairwiseSuite(t *testing.T) {
 	s, err := app{Catalogue: Default()}.readSuite("pairwise")
 	require.NoError(t, err)
 	var cases []combination
-	for _, cell := range s.Cells {
-		require.Equal(t, reports.ExpectValid, cell.Expect)
-		cases = append(cases, combinationOf(t, cell))
+	for _, testCase := range s.TestCases {
+		require.Equal(t, reports.ExpectValid, testCase.Expect)
+		cases = append(cases, combinationOf(t, testCase))
 	}
 	for _, pair := range allPairs() {
 		covered := slices.ContainsFunc(cases, func(c combination) bool { return c.has(pair) })

@@ -28,10 +28,10 @@ func planned(t *testing.T, args ...string) (*spec.Plan, map[string]string) {
 
 // The recorded command contains the settings that the seed chose, and reproduces the same plan.
 func TestRandomizedSettingsAreRecorded(t *testing.T) {
-	drawn := map[string]bool{}
+	randomized := map[string]bool{}
 	for seed := range 30 {
 		p, options := planned(t, "--seed", fmt.Sprint(seed))
-		drawn[p.RandomizedFlags()] = true
+		randomized[p.RandomizedFlags()] = true
 		again, theirs := planned(t, words(strings.TrimPrefix(p.Test.About.Command, "sunder run "))...)
 		delete(options, "profile")
 		delete(theirs, "profile")
@@ -40,7 +40,7 @@ func TestRandomizedSettingsAreRecorded(t *testing.T) {
 		require.Equal(t, p.Test.About.Command, again.Test.About.Command)
 		require.NotEmpty(t, p.Fleets)
 	}
-	require.Greater(t, len(drawn), 25)
+	require.Greater(t, len(randomized), 25)
 }
 
 // The recorded flags of every run are accepted again, both unchanged and as shrinking passes them.
@@ -68,7 +68,7 @@ func TestExplicitFlagsAreNotRandomized(t *testing.T) {
 	for seed := range 10 {
 		p, _ := planned(t, "--seed", fmt.Sprint(seed), "--nodes", "7", "--rate", "300", "--nemesis", "kill", "--latency", "20ms")
 		require.Equal(t, 7, p.Test.Nodes)
-		require.Nil(t, p.Test.Tide, "a rate that is given is kept")
+		require.Nil(t, p.Test.Load, "a rate that is given is kept")
 		require.Equal(t, "kill", p.Test.Lanes[0].Name)
 		require.NotContains(t, p.Randomized, "target-flag", "not all timeouts bear a latency")
 	}
@@ -76,7 +76,7 @@ func TestExplicitFlagsAreNotRandomized(t *testing.T) {
 	require.Equal(t, 5, p.Test.Nodes)
 	require.Equal(t, 10, p.Test.Clients)
 	require.Equal(t, "mix", p.Test.About.Nemesis)
-	require.Nil(t, p.Test.Tide)
+	require.Nil(t, p.Test.Load)
 	// Workload options are randomized only for their workload, and node settings only for targets that have them.
 	p, _ = planned(t, "--target", "consul", "--seed", "3")
 	require.NotContains(t, p.Randomized, "target-flag")
@@ -85,11 +85,11 @@ func TestExplicitFlagsAreNotRandomized(t *testing.T) {
 
 // For a target that offers more than registers, the workload is randomized too, unless a flag implies one.
 func TestRandomizedWorkload(t *testing.T) {
-	drawn := map[string]int{}
+	randomized := map[string]int{}
 	for seed := range 20 {
 		p, _ := planned(t, "--target", "etcd", "--speed", "1", "--seed", fmt.Sprint(seed))
 		require.Equal(t, p.Randomized["workload"], p.Test.About.Workload)
-		drawn[p.Test.About.Workload]++
+		randomized[p.Test.About.Workload]++
 		for _, meant := range [][]string{{"--mix", "read=1,write=1"}, {"--expect", "invalid:linear"}, {"--workload", "register"}, {"--clients", "1"}} {
 			p, _ := planned(t, append(meant, "--target", "etcd", "--seed", fmt.Sprint(seed))...)
 			require.Equal(t, "register", p.Test.About.Workload, meant)
@@ -97,7 +97,7 @@ func TestRandomizedWorkload(t *testing.T) {
 		}
 	}
 	for _, name := range Default().Targets["etcd"].Workloads {
-		require.NotZero(t, drawn[name], drawn)
+		require.NotZero(t, randomized[name], randomized)
 	}
 }
 

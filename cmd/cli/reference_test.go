@@ -187,7 +187,7 @@ func faultsPage(t *testing.T, m *markdown, a app) {
 		if f.Unsafe || f.Explicit {
 			about += " (only if named)"
 		}
-		rows = append(rows, []string{code(name), about, code(f.Shapes...), code(f.Aims...), code(f.Needs()...)})
+		rows = append(rows, []string{code(name), about, code(f.Variants...), code(f.Selectors...), code(f.Needs()...)})
 	})
 	m.table([]string{"family", "effect", "variants", "selectors", "needs"}, rows)
 	m.text("## Combinations")
@@ -407,7 +407,7 @@ func plantedBugsPage(t *testing.T, m *markdown, a app) {
 			switch r, ok := scored[b.Name]; {
 			case ok:
 				found, median = fmt.Sprintf("%d of %d", r.Found, r.Runs), score.Seconds(r.Median)
-			case b.NotByDefault && b.Hunt != "":
+			case b.NotByDefault && b.ReproduceWith != "":
 				found = "only by its reproduction command"
 			case b.InBenchmark():
 				name += " (benchmark)"

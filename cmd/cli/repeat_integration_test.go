@@ -146,7 +146,7 @@ func TestOnlyTheNamedCheckerEndsTheLoad(t *testing.T) {
 			h, _, err := history.ReadDir(filepath.Dir(lastLine(stdout)))
 			require.NoError(t, err)
 			run := reports.Run{History: h}
-			require.Equal(t, checker == "linear", run.Summarize().Had.FailedFast)
+			require.Equal(t, checker == "linear", run.Summarize().Conditions.FailedFast)
 		})
 	}
 }

@@ -180,7 +180,7 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 			fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line+" "+f.Unchecked)))
 		}
 	}
-	fmt.Fprintf(w, "%s: %s, in %s\n", s.Name, totals, s.Took.Round(time.Second))
+	fmt.Fprintf(w, "%s: %s, in %s\n", s.Name, totals, s.Elapsed.Round(time.Second))
 	fmt.Fprintln(w, filepath.Join(dir, page))
 }
 

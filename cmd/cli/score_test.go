@@ -79,9 +79,9 @@ func TestScoreGroupsOfBugs(t *testing.T) {
 			f := app{Catalogue: Default()}.scoreFlags()
 			args := []string{"--target", target, "--bugs", group, "--seeds", "1", "--control-runs", "0"}
 			require.NoError(t, f.Command().Flags().Parse(args))
-			cells, _, err := f.Plan()
+			cases, _, err := f.Plan()
 			require.NoError(t, err)
-			planned += len(cells)
+			planned += len(cases)
 		}
 		require.Equal(t, want, planned, group)
 	}

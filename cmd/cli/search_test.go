@@ -134,22 +134,22 @@ func TestIdlePausesTheClients(t *testing.T) {
 }
 
 func TestASearchPrintsTheStoryOfANewFinding(t *testing.T) {
-	told := &reports.Summary{Story: &story.Story{Headline: "Stale read.", Facts: []story.Fact{{Text: "n2 lost power."}}}}
+	reported := &reports.Summary{Story: &story.Story{Headline: "Stale read.", Facts: []story.Fact{{Text: "n2 lost power."}}}}
 	found := []record.Violation{{Signature: "linear/stale-read", Why: "it is stale"}}
 	for name, c := range map[string]struct {
 		summary *reports.Summary
 		new     []record.Violation
 		want    bool
 	}{
-		"new":        {told, found, true},
-		"seen again": {told, nil, false},
+		"new":        {reported, found, true},
+		"seen again": {reported, nil, false},
 		"no story":   {&reports.Summary{}, found, false},
 		"no results": {nil, found, false},
 	} {
 		run := search.Run{Summary: c.summary, New: c.new}
 		run.End.Status = reports.Failed
-		var said strings.Builder
-		printSearchRun(func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }, run)
-		require.Equal(t, c.want, strings.HasSuffix(said.String(), "\n    Stale read.\n        n2 lost power.\n"), name)
+		var output strings.Builder
+		printSearchRun(func(format string, args ...any) { fmt.Fprintf(&output, format+"\n", args...) }, run)
+		require.Equal(t, c.want, strings.HasSuffix(output.String(), "\n    Stale read.\n        n2 lost power.\n"), name)
 	}
 }

@@ -46,7 +46,9 @@ Routes for programs:
 			token := rand.Text()
 			handler, err := server.Server{
 				Dir: dir, Token: token,
-				Hands: func(run string) server.Hands { return remoteCluster{interactive.Remote{Dir: filepath.Join(dir, run)}} },
+				Interactive: func(run string) server.Interactive {
+					return remoteCluster{interactive.Remote{Dir: filepath.Join(dir, run)}}
+				},
 			}.Handler()
 			if err != nil {
 				return cmdline.Usage(cmd, err)
@@ -76,7 +78,7 @@ Routes for programs:
 // remoteCluster connects the server to a cluster that 'sunder up' keeps running.
 type remoteCluster struct{ interactive.Remote }
 
-// State implements [server.Hands].
+// State implements [server.Interactive].
 func (h remoteCluster) State(ctx context.Context) (json.RawMessage, error) {
 	s, err := h.Remote.State(ctx)
 	if errors.Is(err, interactive.ErrNotUp) {

@@ -103,9 +103,9 @@ func TestConfigurationErrorsAreCompleteAndQuoteNoValues(t *testing.T) {
 		{"consul", "{\n\"encrypt\": dummy}", "line 2"},
 		{"consul", "server = false\nports { https = 1 }", "client agent.*needs cert_file"},
 	} {
-		said := refusedRun(t, "--target", c.target, "--server-config", writeFile(t, "file", c.text))
-		require.Regexp(t, c.want, said)
-		require.NotContains(t, said, "dummy")
+		text := refusedRun(t, "--target", c.target, "--server-config", writeFile(t, "file", c.text))
+		require.Regexp(t, c.want, text)
+		require.NotContains(t, text, "dummy")
 	}
 }
 

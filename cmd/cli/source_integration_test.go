@@ -89,7 +89,7 @@ func init() {
 		h, _, err := history.ReadDir(filepath.Join(out, "latest"))
 		require.NoError(t, err)
 		return slices.ContainsFunc(h.Notes().Faults, func(f history.Fault) bool {
-			return f.Confirmed && len(f.Took.Frozen) == 1 && bytes.Contains(f.Evidence, []byte("cached/change.go:6"))
+			return f.Confirmed && len(f.Impact.Frozen) == 1 && bytes.Contains(f.Evidence, []byte("cached/change.go:6"))
 		})
 	})
 }

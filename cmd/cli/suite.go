@@ -49,7 +49,7 @@ func (a app) bugSuiteText() ([]byte, error) {
 	var runs []run
 	for _, b := range a.targets().Reproducible() {
 		flags := newRunCommand(a).Flags()
-		if err := flags.Parse(strings.Fields(b.Hunt)); err != nil {
+		if err := flags.Parse(strings.Fields(b.ReproduceWith)); err != nil {
 			return nil, fmt.Errorf("bug %s: %w", b.Name, err)
 		}
 		r := run{
@@ -135,18 +135,18 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return cmdline.Usage(cmd, err)
 	}
-	all := s.Cells // of all shards
-	if s.Cells, err = f.choose(all); err != nil {
+	all := s.TestCases // of all shards
+	if s.TestCases, err = f.choose(all); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
 	if err := cmp.Or(f.validate(cmd), f.nights.readFindings(name, s.Findings)); err != nil {
 		return cmdline.Usage(cmd, err)
 	}
 
-	checkflags.WarnOfSuite(cmd.ErrOrStderr(), f.Checkers, s.Cells)
-	f.describeReproducers(cmd, s.Cells)
+	checkflags.WarnOfSuite(cmd.ErrOrStderr(), f.Checkers, s.TestCases)
+	f.describeReproducers(cmd, s.TestCases)
 	if f.list {
-		listTestCases(cmd.OutOrStdout(), s.Cells)
+		listTestCases(cmd.OutOrStdout(), s.TestCases)
 		return nil
 	}
 
@@ -155,7 +155,7 @@ func (f *suiteFlags) run(cmd *cobra.Command, name string) error {
 		return err
 	}
 	plan.Series = suiteSeries(name)
-	return f.execute(cmd, plan, s.Cells, all)
+	return f.execute(cmd, plan, s.TestCases, all)
 }
 
 // validate checks the flags that do not depend on the suite.
@@ -175,7 +175,7 @@ func (f *suiteFlags) validate(cmd *cobra.Command) error {
 	return nil
 }
 
-func listTestCases(w io.Writer, cases []suite.Cell) {
+func listTestCases(w io.Writer, cases []suite.TestCase) {
 	if console.IsTerminal(w) {
 		fmt.Fprintln(w, "EXPECTS  NAME")
 	}

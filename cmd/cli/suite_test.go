@@ -29,12 +29,12 @@ func TestEmbeddedSuites(t *testing.T) {
 		s, err := app{Catalogue: Default()}.readSuite(name)
 		require.NoError(t, err)
 		require.NotEmpty(t, s.About)
-		require.NotEmpty(t, s.Cells)
+		require.NotEmpty(t, s.TestCases)
 	}
 	s, err := app{Catalogue: Default()}.readSuite("bugs")
 	require.NoError(t, err)
 	var planted []string
-	for _, c := range s.Cells {
+	for _, c := range s.TestCases {
 		require.Equal(t, reports.ExpectInvalid, c.Expect)
 		planted = append(planted, c.Flags["bug"])
 	}

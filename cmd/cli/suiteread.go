@@ -72,7 +72,7 @@ func (f *suiteFlags) rules() suite.Rules {
 		return flags.Set(name, value)
 	}
 
-	checkTestCase := func(c suite.Cell) error {
+	checkTestCase := func(c suite.TestCase) error {
 		if err := resolveExamples(c); err != nil {
 			return err
 		}
@@ -87,11 +87,11 @@ func (f *suiteFlags) rules() suite.Rules {
 	}
 
 	checkExpectation := func(e reports.Expectation) error { return e.Check(f.Checkers) }
-	return suite.Rules{Flag: checkFlag, Cell: checkTestCase, Expect: checkExpectation}
+	return suite.Rules{Flag: checkFlag, TestCase: checkTestCase, Expect: checkExpectation}
 }
 
 // override returns a test case as the flags change it.
-func (f *suiteFlags) override(c suite.Cell) suite.Cell {
+func (f *suiteFlags) override(c suite.TestCase) suite.TestCase {
 	c.Seed += f.seedOffset(c)
 	c.Fleet = cmp.Or(f.fleet, c.Fleet)
 	if f.timeLimit > 0 {
@@ -104,7 +104,7 @@ func (f *suiteFlags) override(c suite.Cell) suite.Cell {
 }
 
 // seedOffset returns what --seed adds to the seed of a test case.
-func (f *suiteFlags) seedOffset(c suite.Cell) uint64 {
+func (f *suiteFlags) seedOffset(c suite.TestCase) uint64 {
 	if c.KeepsSeed {
 		return 0
 	}
@@ -112,15 +112,15 @@ func (f *suiteFlags) seedOffset(c suite.Cell) uint64 {
 }
 
 // idOf returns the name that a test case had before [suiteFlags.override] added --seed. JUnit shows that name.
-func (f *suiteFlags) idOf(c suite.Cell) string {
+func (f *suiteFlags) idOf(c suite.TestCase) string {
 	c.Seed -= f.seedOffset(c)
 	return c.Name()
 }
 
 // selector returns the condition of --only, which is a name, with or without its seed, or a regular expression.
-func (f *suiteFlags) selector() func(suite.Cell) bool {
+func (f *suiteFlags) selector() func(suite.TestCase) bool {
 	only, err := regexp.Compile(f.only)
-	return func(c suite.Cell) bool {
+	return func(c suite.TestCase) bool {
 		named := f.only == c.Name() || f.only == f.idOf(c) || f.only == c.Class()
 		matches := err == nil && only.MatchString(c.Name())
 		return named || matches
@@ -128,11 +128,11 @@ func (f *suiteFlags) selector() func(suite.Cell) bool {
 }
 
 // choose returns the test cases that the flags select. Those that the flags make equal run once.
-func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
+func (f *suiteFlags) choose(all []suite.TestCase) (cases []suite.TestCase, err error) {
 	selected := f.selector()
-	for _, nameOf := range []func(suite.Cell) string{suite.Cell.Name, f.idOf} {
-		if slices.ContainsFunc(all, func(c suite.Cell) bool { return nameOf(f.override(c)) == f.only }) {
-			selected = func(c suite.Cell) bool { return nameOf(c) == f.only } // "seed 1" does not mean "seed 10"
+	for _, nameOf := range []func(suite.TestCase) string{suite.TestCase.Name, f.idOf} {
+		if slices.ContainsFunc(all, func(c suite.TestCase) bool { return nameOf(f.override(c)) == f.only }) {
+			selected = func(c suite.TestCase) bool { return nameOf(c) == f.only } // "seed 1" does not mean "seed 10"
 			break
 		}
 	}
@@ -143,10 +143,10 @@ func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
 		key := fmt.Sprint(c.Args(), c.Expect)
 		if selected(c) && !seen[key] {
 			seen[key] = true
-			cells = append(cells, c)
+			cases = append(cases, c)
 		}
 	}
-	if len(cells) == 0 {
+	if len(cases) == 0 {
 		if _, err := regexp.Compile(f.only); err != nil {
 			return nil, fmt.Errorf("--only: %w; no test has that name either", err)
 		}
@@ -156,11 +156,11 @@ func (f *suiteFlags) choose(all []suite.Cell) (cells []suite.Cell, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return suite.Shard(cells, i, n), nil
+	return suite.Shard(cases, i, n), nil
 }
 
 // resolveExamples replaces the built-in files among the flags of a test case. Its name stays the same on all machines.
-func resolveExamples(c suite.Cell) (err error) {
+func resolveExamples(c suite.TestCase) (err error) {
 	for flag, value := range c.Flags {
 		if c.Flags[flag], err = targetset.ResolveExample(flag, value); err != nil {
 			return err

@@ -27,13 +27,13 @@ import (
 )
 
 // plan returns the plan of this shard of a suite. all has the test cases of the file.
-func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.Cell) (p record.Plan, err error) {
+func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.TestCase) (p record.Plan, err error) {
 	p = record.Plan{Kind: record.Suite, Name: s.Name, Started: time.Now(), Partial: f.only != ""}
 	if i, n, err := cmdline.ParseShard(f.shard); err == nil && n > 1 {
 		p.Shard = i
 		p.Shards = n
 	}
-	for _, c := range s.Cells {
+	for _, c := range s.TestCases {
 		p.Cases = append(p.Cases, reports.Outcome{
 			Name: c.Name(), Suite: s.Name, Class: c.Class(), Expect: string(c.Expect), Command: child.CommandLine(c.Args()),
 			ID: f.idOf(c), Entry: c.Entry,
@@ -50,12 +50,14 @@ func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.Cell) 
 }
 
 // identify returns the identity of a suite with these test cases, and its [record.Plan].Builds.
-func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) (id record.Identity, builds map[string]string) {
+func (f *suiteFlags) identify(
+	cmd *cobra.Command, cases []suite.TestCase,
+) (id record.Identity, builds map[string]string) {
 	id = record.Identity{}
 	builds = map[string]string{}
 	plan := sha256.New()
 	byInputs := map[string]string{}
-	for _, c := range cells {
+	for _, c := range cases {
 		hashed := c
 		hashed.Nemesis = history.FormerNemesis(c.Nemesis) // stored shards have this checksum
 		fmt.Fprintf(plan, "%q %q\n", portable(hashed.Args()), c.Expect)
@@ -78,7 +80,7 @@ func (f *suiteFlags) identify(cmd *cobra.Command, cells []suite.Cell) (id record
 }
 
 // execute runs a suite, or the rest of it, and returns the error for its exit code.
-func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []suite.Cell) error {
+func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cases, all []suite.TestCase) error {
 	ctx := cmd.Context()
 	if f.out == "" {
 		f.out = filepath.Join(sunder.DefaultOut, "suite-"+plan.Started.UTC().Format("20060102T150405.000")+"-"+plan.Name)
@@ -115,12 +117,12 @@ func (f *suiteFlags) execute(cmd *cobra.Command, plan record.Plan, cells, all []
 		show = displayChanges(cmd, f.nights.dir, f.nights.memory.Latest[plan.Series])
 	}
 
-	runner := f.suiteRunner(f.progress(cmd), cells)
+	runner := f.suiteRunner(f.progress(cmd), cases)
 	runner.Deadline = deadline
 	runner.Warn = func(err error) { fmt.Fprintf(cmd.ErrOrStderr(), "warning: %v\n", err) }
 	err = runner.Run(ctx, d, plan)
 	if err == nil && d.Nights.Memory != nil {
-		err = f.repeatFindings(cmd, d, runner.Deadline, cells, all)
+		err = f.repeatFindings(cmd, d, runner.Deadline, cases, all)
 	}
 	return exitOf(ctx, d.Finish(ctx, err, show).Suite)
 }
@@ -134,33 +136,33 @@ func (f *suiteFlags) progress(cmd *cobra.Command) io.Writer {
 }
 
 // suiteRunner returns a runner that prints each outcome as soon as it is known.
-func (f *suiteFlags) suiteRunner(say io.Writer, cells []suite.Cell) record.Runner {
+func (f *suiteFlags) suiteRunner(say io.Writer, cases []suite.TestCase) record.Runner {
 	terminal := console.IsTerminal(say)
 	return record.Runner{
 		Jobs:    f.jobs,
-		Args:    func(i int) []string { return cells[i].Args() },
-		Seeks:   func(i int) ([]string, *reports.Conditions) { return soughtBy(cells[i]) },
-		AtLeast: func(i int) time.Duration { return f.atLeast(cells[i]) },
-		AtMost:  func(i int) time.Duration { return f.atMost(cells[i]) },
-		Ready:   func(ctx context.Context) error { return checkEngine(ctx, cells) },
-		Prepare: func(ctx context.Context, i int) error { return f.prepare(ctx, cells[i].Args(), say) },
+		Args:    func(i int) []string { return cases[i].Args() },
+		Seeks:   func(i int) ([]string, *reports.Conditions) { return soughtBy(cases[i]) },
+		AtLeast: func(i int) time.Duration { return f.atLeast(cases[i]) },
+		AtMost:  func(i int) time.Duration { return f.atMost(cases[i]) },
+		Ready:   func(ctx context.Context) error { return checkEngine(ctx, cases) },
+		Prepare: func(ctx context.Context, i int) error { return f.prepare(ctx, cases[i].Args(), say) },
 		Began: func(i int, o reports.Outcome) {
 			if terminal {
-				fmt.Fprintf(say, "%s[%d/%d] … %s", console.ClearLine, i+1, len(cells), o.Name)
+				fmt.Fprintf(say, "%s[%d/%d] … %s", console.ClearLine, i+1, len(cases), o.Name)
 			}
 		},
 		Ended: func(done int, o reports.Outcome) {
 			if terminal {
 				fmt.Fprint(say, console.ClearLine)
 			}
-			fmt.Fprintf(say, "[%*d/%d] %-7s %5.1f s  %s%s\n", len(fmt.Sprint(len(cells))), done, len(cells), o.Status,
-				o.Took.Seconds(), o.Name, asExpected(o))
+			fmt.Fprintf(say, "[%*d/%d] %-7s %5.1f s  %s%s\n", len(fmt.Sprint(len(cases))), done, len(cases), o.Status,
+				o.Elapsed.Seconds(), o.Name, asExpected(o))
 		},
 	}
 }
 
 // soughtBy returns the finding that a test case must rule out, if it is the regression test of a reproducer.
-func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
+func soughtBy(c suite.TestCase) ([]string, *reports.Conditions) {
 	if c.Reproducer == "" || c.Expect != reports.ExpectValid {
 		return nil, nil
 	}
@@ -169,9 +171,9 @@ func soughtBy(c suite.Cell) ([]string, *reports.Conditions) {
 }
 
 // describeReproducers warns of the reproducers that some test cases may weaken.
-func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell) {
+func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cases []suite.TestCase) {
 	described := map[string]bool{}
-	for _, c := range cells {
+	for _, c := range cases {
 		if c.Reproducer == "" || described[c.Class()] {
 			continue
 		}
@@ -195,8 +197,8 @@ func (f *suiteFlags) describeReproducers(cmd *cobra.Command, cells []suite.Cell)
 }
 
 // checkEngine returns an error if all test cases need a container engine, and none answers.
-func checkEngine(ctx context.Context, cells []suite.Cell) error {
-	if slices.ContainsFunc(cells, func(c suite.Cell) bool { return c.Fleet != "docker" }) {
+func checkEngine(ctx context.Context, cases []suite.TestCase) error {
+	if slices.ContainsFunc(cases, func(c suite.TestCase) bool { return c.Fleet != "docker" }) {
 		return nil
 	}
 	engine, err := docker.Connect(ctx)
@@ -218,7 +220,7 @@ func asExpected(o reports.Outcome) string {
 }
 
 // duration returns the value of a test case's duration flag, or the flag's default.
-func (a app) duration(c suite.Cell, flag string) time.Duration {
+func (a app) duration(c suite.TestCase, flag string) time.Duration {
 	flags := newRunCommand(a).Flags()
 	if v, ok := c.Flags[flag]; ok {
 		_ = flags.Set(flag, v) // validated when the suite was read
@@ -228,9 +230,11 @@ func (a app) duration(c suite.Cell, flag string) time.Duration {
 }
 
 // atLeast and atMost return the expected and the worst-case duration of a test case.
-func (a app) atLeast(c suite.Cell) time.Duration { return a.duration(c, "time-limit") + 5*time.Second }
+func (a app) atLeast(c suite.TestCase) time.Duration {
+	return a.duration(c, "time-limit") + 5*time.Second
+}
 
-func (a app) atMost(c suite.Cell) time.Duration {
+func (a app) atMost(c suite.TestCase) time.Duration {
 	const slack, most = 5 * time.Minute, 100 * 24 * time.Hour
 	sum := slack
 	for _, flag := range []string{"time-limit", "launch-timeout", "recover-timeout", "check-timeout"} {

@@ -84,8 +84,10 @@ func terminalInput() *os.File {
 func (f *runFlags) enableManualFaults(
 	cmd *cobra.Command, out io.Writer, test *harness.Test, fleet provider.Options,
 ) (stop func()) {
-	test.Hands = harness.NewInteractive()
-	desk := &interactive.Desk{Hands: test.Hands, Families: f.Nemeses, Nodes: node.Names(test.Nodes), Dir: test.Dir}
+	test.Interactive = harness.NewInteractive()
+	desk := &interactive.Desk{
+		Interactive: test.Interactive, Families: f.Nemeses, Nodes: node.Names(test.Nodes), Dir: test.Dir,
+	}
 	test.Progress = desk.See
 	warn := cmd.ErrOrStderr()
 	ctx, cancel := context.WithCancel(cmd.Context())
@@ -104,7 +106,7 @@ func (f *runFlags) enableManualFaults(
 		select {
 		case <-ctx.Done():
 			return
-		case <-test.Hands.Ready():
+		case <-test.Interactive.Ready():
 		}
 		introduceCluster(out, desk, f, test, fleet)
 		if os.Getenv(detachedEnv) == "" {

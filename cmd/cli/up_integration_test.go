@@ -19,23 +19,23 @@ import (
 func TestInteractiveFaults(t *testing.T) {
 	clitest.Parallel(t)
 	out := t.TempDir()
-	code, said := clitest.RetryStarved(t, func() (int, string) {
+	code, text := clitest.RetryStarved(t, func() (int, string) {
 		return ran(t, "wait 1s\nisolate leader for 1s\nwait 2s\nkill n2\nfrobnicate\nstatus\nwait 500ms\nheal\nwait 2s\n",
 			"up", "-o", out, "--nodes", "3", "--rate", "300", "--min-rate", "1")
 	})
-	require.Equal(t, child.Valid, code, said)
-	require.Contains(t, said, "own client from another terminal:\n  curl http://127.")
-	require.Regexp(t, `fault 0 partition:isolate n\d`, said)
-	require.Contains(t, said, `unknown nemesis "frobnicate"`)
-	require.Regexp(t, `n2 .* down or paused`, said)
-	require.Contains(t, said, "healed 1 kill n2")
-	require.Contains(t, said, "VALID  raft/register/by-hand seed ")
-	require.Contains(t, said, "sunder up --min-rate 1 --nodes 3 --rate 300 --seed ")
+	require.Equal(t, child.Valid, code, text)
+	require.Contains(t, text, "own client from another terminal:\n  curl http://127.")
+	require.Regexp(t, `fault 0 partition:isolate n\d`, text)
+	require.Contains(t, text, `unknown nemesis "frobnicate"`)
+	require.Regexp(t, `n2 .* down or paused`, text)
+	require.Contains(t, text, "healed 1 kill n2")
+	require.Contains(t, text, "VALID  raft/register/by-hand seed ")
+	require.Contains(t, text, "sunder up --min-rate 1 --nodes 3 --rate 300 --seed ")
 	require.NoFileExists(t, filepath.Join(out, "latest", "control.sock"))
 
-	said, _ = live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--schedule", filepath.Join(out, "latest"), "--nodes", "3",
+	text, _ = live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--schedule", filepath.Join(out, "latest"), "--nodes", "3",
 		"--rate", "300", "--time-limit", "7s")
-	require.Equal(t, 2, resultsOf(t, said).Summary.Faults)
+	require.Equal(t, 2, resultsOf(t, text).Summary.Faults)
 }
 
 // A background is the run directory of a cluster that 'sunder up -d' has started.
@@ -43,18 +43,18 @@ type background string
 
 func inBackground(t *testing.T, flags ...string) background {
 	out := t.TempDir()
-	code, said := ran(t, "", append([]string{"up", "-d", "-o", out, "--nodes", "3", "--rate", "300", "--min-rate", "1"}, flags...)...)
-	require.Zero(t, code, said)
+	code, text := ran(t, "", append([]string{"up", "-d", "-o", out, "--nodes", "3", "--rate", "300", "--min-rate", "1"}, flags...)...)
+	require.Zero(t, code, text)
 	b := background(filepath.Join(out, "latest"))
 	t.Cleanup(func() { _, _ = b.down(t) })
 	return b
 }
 
-func (b background) do(t *testing.T, command string) (code int, said string) {
+func (b background) do(t *testing.T, command string) (code int, text string) {
 	return ran(t, "", append([]string{"do", "--run", string(b)}, strings.Fields(command)...)...)
 }
 
-func (b background) down(t *testing.T) (code int, said string) {
+func (b background) down(t *testing.T) (code int, text string) {
 	return ran(t, "", "down", "--run", string(b))
 }
 
@@ -83,48 +83,48 @@ func (b background) awaitCalls(t *testing.T) {
 func TestInteractiveRunFindsViolation(t *testing.T) {
 	clitest.Parallel(t)
 	b := inBackground(t, "--bug", "cas-unchecked")
-	code, said := b.do(t, "isolate leader for 1s")
-	require.Zero(t, code, said)
+	code, text := b.do(t, "isolate leader for 1s")
+	require.Zero(t, code, text)
 	b.await(t, func(status string) bool { return strings.Contains(status, "a violation: ") })
-	code, said = b.down(t)
-	require.Equal(t, child.Invalid, code, said)
+	code, text = b.down(t)
+	require.Equal(t, child.Invalid, code, text)
 
-	code, said = ran(t, "", "shrink", string(b))
+	code, text = ran(t, "", "shrink", string(b))
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, said, "had manual faults", "a run without anybody would show nothing")
+	require.Contains(t, text, "had manual faults", "a run without anybody would show nothing")
 }
 
 // A cluster can run in the background and receive faults from another terminal.
 func TestAClusterInTheBackground(t *testing.T) {
 	clitest.Parallel(t)
 	var b background
-	code, said := clitest.RetryStarved(t, func() (int, string) {
+	code, text := clitest.RetryStarved(t, func() (int, string) {
 		b = inBackground(t)
 		b.awaitCalls(t)
-		code, said := b.do(t, "kill n1")
-		require.Zero(t, code, said)
-		require.Equal(t, "fault 0 kill n1\n", said)
-		code, said = b.do(t, "kill n4")
+		code, text := b.do(t, "kill n1")
+		require.Zero(t, code, text)
+		require.Equal(t, "fault 0 kill n1\n", text)
+		code, text = b.do(t, "kill n4")
 		require.Equal(t, child.Usage, code)
-		require.Contains(t, said, "there is no node n4")
+		require.Contains(t, text, "there is no node n4")
 
 		b.awaitCalls(t)
-		code, said = b.do(t, "heal")
-		require.Zero(t, code, said)
+		code, text = b.do(t, "heal")
+		require.Zero(t, code, text)
 		b.await(t, func(status string) bool { return !strings.Contains(status, "fault 0") })
 		b.awaitCalls(t)
 		return b.down(t)
 	})
-	require.Equal(t, child.Valid, code, said)
-	require.FileExists(t, lastLine(said))
-	code, said = b.do(t, "status")
+	require.Equal(t, child.Valid, code, text)
+	require.FileExists(t, lastLine(text))
+	code, text = b.do(t, "status")
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, said, "no cluster is running in that directory")
+	require.Contains(t, text, "no cluster is running in that directory")
 
 	out := t.TempDir()
-	code, said = ran(t, "", "up", "-d", "-o", out, "--target", "nothing")
+	code, text = ran(t, "", "up", "-d", "-o", out, "--target", "nothing")
 	require.Equal(t, child.Usage, code)
-	require.Contains(t, said, `unknown target "nothing"`)
-	code, said = ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--target-flag", "election-timeout=1ns")
-	require.NotZero(t, code, said)
+	require.Contains(t, text, `unknown target "nothing"`)
+	code, text = ran(t, "", "up", "-d", "-o", out, "--nodes", "3", "--target-flag", "election-timeout=1ns")
+	require.NotZero(t, code, text)
 }

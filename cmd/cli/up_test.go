@@ -11,7 +11,7 @@ import (
 )
 
 // ran runs a command line in a separate process, with typed as its standard input.
-func ran(t testing.TB, typed string, args ...string) (code int, said string) {
+func ran(t testing.TB, typed string, args ...string) (code int, text string) {
 	cmd := exec.Command(os.Args[0], args...)
 	var out bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(typed), &out, &out

@@ -76,8 +76,8 @@ func build(t *testing.T, source string) (path string) {
 	path = filepath.Join(dir, "program")
 	cmd := exec.Command("go", "build", "-overlay", overlay, "-o", path, filepath.Join(dir, "main", "main.go"))
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	said, err := cmd.CombinedOutput()
-	require.NoError(t, err, "%s", said)
+	output, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", output)
 	return path
 }
 
@@ -227,8 +227,8 @@ func TestRuntimeToleratesClockChanges(t *testing.T) {
 	cmd.Env = append(os.Environ(), Env+"="+page)
 	ended := make(chan error, 1)
 	go func() {
-		said, err := cmd.CombinedOutput()
-		t.Logf("%s", said)
+		output, err := cmd.CombinedOutput()
+		t.Logf("%s", output)
 		ended <- err
 	}()
 	for i := 0; ; i++ {

@@ -32,8 +32,8 @@ type ActionKind struct {
 	// healing it. If the event does not come, a director's fault ends without a trace. If it comes before the withdrawal,
 	// the fault stays until it is healed again.
 	Waits bool
-	// Takes returns the impact of an action while it is in effect. It must be pure, and refuse unknown settings.
-	Takes func(d Action) (Impact, error)
+	// Impact returns the impact of an action while it is in effect. It must be pure, and refuse unknown settings.
+	Impact func(d Action) (Impact, error)
 	// Do carries out the action through in, which undoes it when the fault is healed. Do returns nil once the effect
 	// has been observed. After an error the fault is unconfirmed, but it is still healed.
 	Do func(ctx context.Context, in *Injection, d Action) error
@@ -77,7 +77,7 @@ func (k ActionKinds) Impact(f Fault, nodes []string) (sum Impact, err error) {
 				return sum, fmt.Errorf("fault %s: there is no link %v", f.Name(), l)
 			}
 		}
-		impact, err := kind.Takes(d)
+		impact, err := kind.Impact(d)
 		if err != nil {
 			return sum, fmt.Errorf("fault %s: %s: %w", f.Name(), d.Kind, err)
 		}

@@ -12,8 +12,8 @@ import (
 func TestWithOutage(t *testing.T) {
 	n1 := []string{"n1"}
 	for name, c := range map[string]struct {
-		needs      []capability.Name
-		said, want Impact
+		needs          []capability.Name
+		reported, want Impact
 	}{
 		"kill":           {needs: []capability.Name{capability.NodeKill}, want: Impact{Killed: n1}},
 		"power":          {needs: []capability.Name{capability.NodeKill, capability.NodeDisk}, want: Impact{Killed: n1, Unsynced: n1}},
@@ -21,8 +21,8 @@ func TestWithOutage(t *testing.T) {
 		"unplug":         {needs: []capability.Name{capability.NodeUnplug}, want: Impact{Unplugged: n1}},
 		"it says it all": {[]capability.Name{capability.NodeKill}, Impact{Paused: n1}, Impact{Paused: n1}},
 	} {
-		c.said.Down, c.want.Down = n1, n1
-		require.Equal(t, c.want, withOutage(c.said, c.needs), name)
+		c.reported.Down, c.want.Down = n1, n1
+		require.Equal(t, c.want, withOutage(c.reported, c.needs), name)
 	}
 }
 
@@ -30,9 +30,9 @@ func TestWithOutage(t *testing.T) {
 func TestErasedDisksAreInTheImpact(t *testing.T) {
 	down := func(d Action) (Impact, error) { return Impact{Down: d.Nodes}, nil }
 	kinds := ActionKinds{
-		"format":  {Needs: []capability.Name{capability.NodeKill, capability.NodeWipe}, Takes: down},
-		"scratch": {Needs: []capability.Name{capability.NodeKill, capability.NodeRot}, Takes: down},
-		"stop":    {Needs: []capability.Name{capability.NodeKill}, Takes: down},
+		"format":  {Needs: []capability.Name{capability.NodeKill, capability.NodeWipe}, Impact: down},
+		"scratch": {Needs: []capability.Name{capability.NodeKill, capability.NodeRot}, Impact: down},
+		"stop":    {Needs: []capability.Name{capability.NodeKill}, Impact: down},
 	}
 	impact, err := kinds.Impact(Fault{Family: "mine", Deeds: []Action{
 		{Kind: "format", Nodes: []string{"n1"}}, {Kind: "stop", Nodes: []string{"n2"}}, {Kind: "scratch", Nodes: []string{"n3"}},

@@ -11,11 +11,11 @@ import (
 
 // Fault is a fault with its nodes and links chosen. It is plain data, so it can be stored in a [Schedule] and repeated.
 type Fault struct {
-	// Family, Shape (the variant) and Aim (the target selector) say how the fault was chosen: "partition", "halves",
-	// "leader". They only describe the fault; Deeds defines what is done.
-	Family string `json:"family"`
-	Shape  string `json:"shape,omitempty"`
-	Aim    string `json:"aim,omitempty"`
+	// Family, Variant (the variant) and Selector (the target selector) say how the fault was chosen: "partition",
+	// "halves", "leader". They only describe the fault; Deeds defines what is done.
+	Family   string `json:"family"`
+	Variant  string `json:"shape,omitempty"`
+	Selector string `json:"aim,omitempty"`
 	// Nodes are the selected nodes, such as the killed ones, or the smaller side of a partition.
 	Nodes []string `json:"nodes,omitempty"`
 	// Deeds are the fault's actions.
@@ -24,10 +24,10 @@ type Fault struct {
 
 // Name returns the fault's name on the command line, such as "partition:halves".
 func (f Fault) Name() string {
-	if f.Shape == "" {
+	if f.Variant == "" {
 		return f.Family
 	}
-	return f.Family + ":" + f.Shape
+	return f.Family + ":" + f.Variant
 }
 
 // Action is a fault action: one step of a fault, applied to nodes or links.

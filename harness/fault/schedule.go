@@ -36,8 +36,8 @@ type Schedule struct {
 
 // Scheduled is one fault of a schedule.
 type Scheduled struct {
-	// Lane names the fault stream, which is the sequence of faults that this one belongs to. It is optional.
-	Lane string `json:"lane,omitempty"`
+	// Stream names the fault stream, which is the sequence of faults that this one belongs to. It is optional.
+	Stream string `json:"lane,omitempty"`
 	// At is when the fault is injected, counted from the start of the load. If When is set, At is when the wait for
 	// that event starts.
 	At Duration `json:"at"`
@@ -88,7 +88,7 @@ func ScheduleOf(h *history.History) (*Schedule, error) {
 			continue
 		}
 		var what Fault
-		if json.Unmarshal(f.FaultEvent.Fault, &what) == nil && f.Takes != nil && len(what.Deeds) == 0 {
+		if json.Unmarshal(f.FaultEvent.Fault, &what) == nil && f.DeclaredImpact != nil && len(what.Deeds) == 0 {
 			continue // it was scheduled, but never chosen
 		}
 		if err := json.Unmarshal(f.FaultEvent.Fault, &what); err != nil || len(what.Deeds) == 0 {
@@ -99,7 +99,8 @@ func ScheduleOf(h *history.History) (*Schedule, error) {
 		}
 		begun := min(f.InForce, h.End())
 		s.Faults = append(s.Faults, Scheduled{
-			Lane: f.Lane, At: Duration(f.Began - load.From), For: Duration(max(min(f.Healing, h.End())-begun, 0)), Fault: &what,
+			Stream: f.Stream, At: Duration(f.Began - load.From), For: Duration(max(min(f.Healing, h.End())-begun, 0)),
+			Fault: &what,
 		})
 	}
 	return s, nil

@@ -25,7 +25,7 @@ const (
 	// RoleChanged: a node reports another role, term or leader than before, or logs a step of its protocol, such as a
 	// vote; see [target.StepParser].
 	RoleChanged Event = "role-changed"
-	// Logged: a node logs the given step of its protocol, such as [history.ToldSendsSnapshot]; see [target.StepParser].
+	// Logged: a node logs the given step of its protocol, such as [history.StepSendsSnapshot]; see [target.StepParser].
 	Logged Event = "logged"
 	// InEffect: a fault of the given family, name or stream is in effect. This too is a state.
 	InEffect Event = "fault"
@@ -63,8 +63,8 @@ func ParseTrigger(text string) (t Trigger, err error) {
 		t.What = argument
 	case Logged:
 		t.What = argument
-		if !slices.Contains(history.AllTold(), argument) {
-			return t, fmt.Errorf("trigger %q: logged needs one of %s", text, strings.Join(history.AllTold(), ", "))
+		if !slices.Contains(history.AllSteps(), argument) {
+			return t, fmt.Errorf("trigger %q: logged needs one of %s", text, strings.Join(history.AllSteps(), ", "))
 		}
 	case LeaderElected, RoleChanged:
 		if argument != "" {

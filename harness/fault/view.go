@@ -27,9 +27,9 @@ type View struct {
 	// Elapsed is how long the load has lasted, and Left is the time left for faults. Elapsed, Left, Timing,
 	// Speed, LogKept, Functions, Lease and Events are set for a [Director], but not for a [Nemesis].
 	Elapsed, Left time.Duration
-	// Standing are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
+	// Active are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
 	// next one is in effect.
-	Standing []Active
+	Active []Active
 	// Out are the nodes that are being replaced, and may not be members.
 	Out []string
 	// Sites has the nodes of each site, or is nil if there is only one site.

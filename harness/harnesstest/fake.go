@@ -222,7 +222,7 @@ func (f *Fake) Delays(_ context.Context, links []node.Link) (map[node.Link]time.
 	defer time.Sleep(f.Mistakes.SlowProbes)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	took := make(map[node.Link]time.Duration, len(links))
+	durations := make(map[node.Link]time.Duration, len(links))
 	stall := time.Duration(0)
 	if f.Mistakes.Stalls > 0 {
 		f.Mistakes.Stalls--
@@ -230,10 +230,10 @@ func (f *Fake) Delays(_ context.Context, links []node.Link) (map[node.Link]time.
 	}
 	for _, l := range links {
 		if !f.state[l].Drop && !f.state[l].Hold {
-			took[l] = f.state[l].Delay + stall
+			durations[l] = f.state[l].Delay + stall
 		}
 	}
-	return took, nil
+	return durations, nil
 }
 
 // State returns the impairment of a link.

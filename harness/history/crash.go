@@ -46,16 +46,16 @@ func (r *noteReader) inferBacktrace(node string, e Exit) {
 	}
 }
 
-func (r *noteReader) lastAlarm(node string) (Said[Alarm], bool) {
+func (r *noteReader) lastAlarm(node string) (Observed[Alarm], bool) {
 	for _, a := range slices.Backward(r.Alarms) {
 		if a.Node == node {
 			return a, true
 		}
 	}
-	return Said[Alarm]{}, false
+	return Observed[Alarm]{}, false
 }
 
-func (r *noteReader) setBacktrace(alarm Said[Alarm], s Backtrace) {
+func (r *noteReader) setBacktrace(alarm Observed[Alarm], s Backtrace) {
 	if r.Backtraces == nil {
 		r.Backtraces = map[int]Backtrace{}
 	}

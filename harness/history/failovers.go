@@ -56,14 +56,14 @@ func (n *Notes) failoverAttempts() (attempts []LeaderFailure) {
 			continue
 		}
 
-		next, _ := slices.BinarySearchFunc(sightings, f.Index, func(s Said[uint64], i int) int { return s.Index - i })
+		next, _ := slices.BinarySearchFunc(sightings, f.Index, func(s Observed[uint64], i int) int { return s.Index - i })
 		attempt := LeaderFailure{Kind: kind, Fault: f.ID, Node: node, WasLeader: next > 0, At: f.Began, Elected: Never}
 		if attempt.WasLeader {
 			if sightings[next-1].Node != node {
 				continue
 			}
 			later := sightings[next:]
-			i := slices.IndexFunc(later, func(s Said[uint64]) bool { return s.Node != node })
+			i := slices.IndexFunc(later, func(s Observed[uint64]) bool { return s.Node != node })
 			if i >= 0 && later[i].At <= f.Healing {
 				attempt.Successor = later[i].Node
 				attempt.Elected = later[i].At
@@ -85,23 +85,23 @@ func (n *Notes) cutOffFollower() bool {
 	sightings := n.leaderSightings()
 	return slices.ContainsFunc(n.Faults, func(f Fault) bool {
 		kind, node := f.singleFailure(n.MembersAt(f.Began))
-		next, _ := slices.BinarySearchFunc(sightings, f.Index, func(s Said[uint64], i int) int { return s.Index - i })
+		next, _ := slices.BinarySearchFunc(sightings, f.Index, func(s Observed[uint64], i int) int { return s.Index - i })
 		return f.Confirmed && kind == LeaderPartition && (next == 0 || sightings[next-1].Node != node)
 	})
 }
 
 // leaderSightings returns the terms in which nodes said that they led, in order, without those of deposed leaders.
-func (n *Notes) leaderSightings() (current []Said[uint64]) {
-	var all []Said[uint64]
+func (n *Notes) leaderSightings() (current []Observed[uint64]) {
+	var all []Observed[uint64]
 	for _, c := range n.Claims {
-		all = append(all, Said[uint64]{c.Index, c.At, c.Node, c.What.Term})
+		all = append(all, Observed[uint64]{c.Index, c.At, c.Node, c.What.Term})
 	}
 	for _, s := range n.Statuses {
 		if s.What.Role == "leader" {
-			all = append(all, Said[uint64]{s.Index, s.At, s.Node, s.What.Term})
+			all = append(all, Observed[uint64]{s.Index, s.At, s.Node, s.What.Term})
 		}
 	}
-	slices.SortFunc(all, func(a, b Said[uint64]) int { return a.Index - b.Index })
+	slices.SortFunc(all, func(a, b Observed[uint64]) int { return a.Index - b.Index })
 
 	for _, s := range all {
 		if len(current) == 0 || s.What >= current[len(current)-1].What {
@@ -113,7 +113,7 @@ func (n *Notes) leaderSightings() (current []Said[uint64]) {
 
 // singleFailure returns the one member that a fault crashes or isolates, or "" if it does something else.
 func (f Fault) singleFailure(members []string) (FailureKind, string) {
-	t := f.Took
+	t := f.Impact
 	if f.Maintenance() || len(t.Erased) > 0 {
 		return "", ""
 	}
@@ -139,11 +139,11 @@ func (n *Notes) observeTransfers() {
 	sightings := sync.OnceValue(n.leaderSightings)
 	for i := range n.Faults {
 		f := &n.Faults[i]
-		if !f.Acknowledged || !f.Took.Transfer {
+		if !f.Acknowledged || !f.Impact.Transfer {
 			continue
 		}
 		seen := sightings()
-		next, _ := slices.BinarySearchFunc(seen, f.Index, func(s Said[uint64], i int) int { return s.Index - i })
+		next, _ := slices.BinarySearchFunc(seen, f.Index, func(s Observed[uint64], i int) int { return s.Index - i })
 		for j := max(next, 1); j < len(seen) && seen[j].At-soon <= f.InForce; j++ {
 			f.Acknowledged = f.Acknowledged && seen[j].Node == seen[j-1].Node
 		}

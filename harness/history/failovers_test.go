@@ -12,9 +12,9 @@ func failedOver() *Notes {
 	return &Notes{
 		Test:   &Test{Nodes: []string{"n1", "n2", "n3"}, Failovers: []PlannedFailover{{Kind: LeaderCrash}}},
 		Phases: []Span{{Phase: PhaseEnd}},
-		Claims: []Said[Claim]{{1, 1, "n1", Claim{Term: 2}}, {15, 15, "n2", Claim{Term: 3}}},
+		Claims: []Observed[Claim]{{1, 1, "n1", Claim{Term: 2}}, {15, 15, "n2", Claim{Term: 3}}},
 		Faults: []Fault{
-			{Index: 10, Began: 10, Healing: 20, Healed: 21, Confirmed: true, Took: Impact{Killed: []string{"n1"}}},
+			{Index: 10, Began: 10, Healing: 20, Healed: 21, Confirmed: true, Impact: Impact{Killed: []string{"n1"}}},
 		},
 	}
 }
@@ -25,7 +25,7 @@ func TestLeaderFailures(t *testing.T) {
 	require.Equal(t, []LeaderFailure{want}, n.LeaderFailures())
 	require.Empty(t, n.Omissions())
 
-	n.Faults[0].Took = Impact{Cut: append(Link{"n1", "n2"}.Both(), Link{"n1", "n3"}.Both()...)}
+	n.Faults[0].Impact = Impact{Cut: append(Link{"n1", "n2"}.Both(), Link{"n1", "n3"}.Both()...)}
 	want.Kind = LeaderPartition
 	require.Equal(t, []LeaderFailure{want}, n.LeaderFailures())
 
@@ -69,10 +69,10 @@ func TestAnOmittedFollowerPartitionIsNamed(t *testing.T) {
 		fault Fault
 		want  []string
 	}{
-		"a follower":  {Fault{Confirmed: true, Took: isolate("n3", "n1", "n2")}, nil},
-		"the leader":  {Fault{Confirmed: true, Took: isolate("n2", "n1", "n3")}, omitted},
-		"unconfirmed": {Fault{Took: isolate("n3", "n1", "n2")}, omitted},
-		"one link":    {Fault{Confirmed: true, Took: Impact{Cut: Link{"n3", "n2"}.Both()}}, omitted},
+		"a follower":  {Fault{Confirmed: true, Impact: isolate("n3", "n1", "n2")}, nil},
+		"the leader":  {Fault{Confirmed: true, Impact: isolate("n2", "n1", "n3")}, omitted},
+		"unconfirmed": {Fault{Impact: isolate("n3", "n1", "n2")}, omitted},
+		"one link":    {Fault{Confirmed: true, Impact: Impact{Cut: Link{"n3", "n2"}.Both()}}, omitted},
 	} {
 		n := failedOver()
 		n.Test.FollowerCut = true
@@ -100,9 +100,9 @@ func TestATransferIsObservedIfAnotherMemberLeads(t *testing.T) {
 		"much later":     {"n2", time.Minute, false},
 	} {
 		n := Notes{
-			Claims: []Said[Claim]{{1, time.Second, "n1", Claim{Term: 1}}, {9, c.at, c.next, Claim{Term: 2}}},
+			Claims: []Observed[Claim]{{1, time.Second, "n1", Claim{Term: 1}}, {9, c.at, c.next, Claim{Term: 2}}},
 			Faults: []Fault{{
-				Acknowledged: true, Index: 5, InForce: 3 * time.Second, Took: Impact{Transfer: true},
+				Acknowledged: true, Index: 5, InForce: 3 * time.Second, Impact: Impact{Transfer: true},
 			}},
 		}
 		n.observeTransfers()

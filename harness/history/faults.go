@@ -20,15 +20,15 @@ type Fault struct {
 	Confirmed bool
 	// Err says why the fault is unconfirmed, or why its heal failed.
 	Err string
-	// Took is the fault's impact.
-	Took Impact
+	// Impact is the fault's impact.
+	Impact Impact
 }
 
 // Since returns the best estimate of when the fault took effect, or [Never]. A network fault takes effect as soon as
 // its injection starts. It is confirmed only after it has dropped or delayed some traffic, and the cluster may notice
 // it before that.
 func (f Fault) Since() time.Duration {
-	if t := f.Took; f.InForce != Never && len(t.Cut)+len(t.Lossy)+len(t.Slow)+len(t.Garbled) > 0 {
+	if t := f.Impact; f.InForce != Never && len(t.Cut)+len(t.Lossy)+len(t.Slow)+len(t.Garbled) > 0 {
 		return f.Began
 	}
 	return f.InForce
@@ -120,7 +120,7 @@ func (r *noteReader) fault(e Event) error {
 	return nil
 }
 
-// readImpact sets Took, and checks its nodes with member.
+// readImpact sets Impact, and checks its nodes with member.
 func (f *Fault) readImpact(member func(node string) error) (err error) {
 	if len(f.FaultEvent.Fault) == 0 {
 		return errors.New("it does not describe the fault")
@@ -128,12 +128,12 @@ func (f *Fault) readImpact(member func(node string) error) (err error) {
 	if f.FaultEvent.Fault[0] != '{' {
 		return errors.New("its description is not an object")
 	}
-	if f.Takes != nil {
-		f.Took = *f.Takes
-	} else if f.Took, err = legacyImpact(f.FaultEvent.Fault); err != nil {
+	if f.DeclaredImpact != nil {
+		f.Impact = *f.DeclaredImpact
+	} else if f.Impact, err = legacyImpact(f.FaultEvent.Fault); err != nil {
 		return err
 	}
-	for _, node := range f.Took.members() {
+	for _, node := range f.Impact.members() {
 		if err := member(node); err != nil {
 			return err
 		}

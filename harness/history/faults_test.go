@@ -12,12 +12,12 @@ import (
 func TestEvidenceOfFaults(t *testing.T) {
 	begin := []string{"-3 note test - " + aTest, `-3 note phase - "load"`, `-1 invoke kill - {"id":0,"fault":{"nodes":["n1"]}}`}
 	for _, evidence := range []string{`{"id":0}`, `{"id":0,"evidence":{}}`, `{"id":0,"evidence":null}`, `{"id":0,"evidence":[]}`} {
-		n := told(t, append(begin[:3:3], "-1 ok kill - "+evidence, `-1 invoke heal - {"id":0}`, `-1 ok heal - {"id":0}`)...).Notes()
+		n := logged(t, append(begin[:3:3], "-1 ok kill - "+evidence, `-1 invoke heal - {"id":0}`, `-1 ok heal - {"id":0}`)...).Notes()
 		require.NoError(t, n.Err())
 		require.False(t, n.Faults[0].Confirmed)
 		require.Equal(t, "it was recorded as confirmed, but has no evidence", n.Faults[0].Err)
 	}
-	h := told(t, append(begin[:3:3], `-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)...)
+	h := logged(t, append(begin[:3:3], `-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)...)
 	require.True(t, h.Notes().Faults[0].Confirmed)
 	require.NoError(t, h.Append(Event{At: h.End(), Process: Nemesis, Kind: Invoke, F: FHeal, Value: json.RawMessage(`{"id":0}`)}))
 	require.False(t, h.Notes().Faults[0].Confirmed)
@@ -26,7 +26,7 @@ func TestEvidenceOfFaults(t *testing.T) {
 
 // A fault must be in force for at least minHeld.
 func TestFaultsMustLast(t *testing.T) {
-	h := told(t, "-3 note test - "+aTest, `-3 note phase - "load"`, `-1 invoke kill - {"id":0,"fault":{"node":"n1"}}`,
+	h := logged(t, "-3 note test - "+aTest, `-3 note phase - "load"`, `-1 invoke kill - {"id":0,"fault":{"node":"n1"}}`,
 		`-1 ok kill - {"id":0,"evidence":{"killed":["n1"]}}`)
 	require.NoError(t, h.Append(Event{At: h.End() + minHeld - 1, Process: Nemesis, Kind: Invoke, F: FHeal, Value: json.RawMessage(`{"id":0}`)}))
 	require.False(t, h.Notes().Faults[0].Confirmed)
@@ -37,7 +37,7 @@ func TestFaultsMustLast(t *testing.T) {
 func TestStartOfFaultEffect(t *testing.T) {
 	link := []Link{{From: "n1", To: "n2"}}
 	for name, c := range map[string]struct {
-		took    Impact
+		impact  Impact
 		inForce time.Duration
 		want    time.Duration
 	}{
@@ -46,7 +46,7 @@ func TestStartOfFaultEffect(t *testing.T) {
 		"a kill":                {Impact{Down: []string{"n1"}}, 3 * time.Second, 3 * time.Second},
 		"a cut that never came": {Impact{Cut: link}, Never, Never},
 	} {
-		f := Fault{Began: 2 * time.Second, InForce: c.inForce, Took: c.took}
+		f := Fault{Began: 2 * time.Second, InForce: c.inForce, Impact: c.impact}
 		require.Equal(t, c.want, f.Since(), name)
 	}
 }

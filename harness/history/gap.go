@@ -32,6 +32,6 @@ func (r *noteReader) gap(i int, rec *record, node string) error {
 	if g.In != GapInLog && g.In != GapInAlarms && g.In != GapInDisk {
 		return fmt.Errorf("the gap of %s is in %s, which is no kind of evidence", quote(node), quote(string(g.In)))
 	}
-	r.Gaps = append(r.Gaps, Said[Gap]{i, rec.at, node, g})
+	r.Gaps = append(r.Gaps, Observed[Gap]{i, rec.at, node, g})
 	return nil
 }

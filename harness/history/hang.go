@@ -61,6 +61,6 @@ func (r *noteReader) hang(i int, rec *record, node string) error {
 	case slices.ContainsFunc(h.Stacks, func(s Stack) bool { return s.Count < 1 || len(s.Frames) == 0 }):
 		return fmt.Errorf("the hang of %s has an empty stack", quote(node))
 	}
-	r.Hangs = append(r.Hangs, Said[Hang]{i, rec.at, node, h})
+	r.Hangs = append(r.Hangs, Observed[Hang]{i, rec.at, node, h})
 	return nil
 }

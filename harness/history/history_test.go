@@ -62,7 +62,7 @@ func TestLogAndReadAgree(t *testing.T) {
 	require.Equal(t, Fail, ops[1].Return.Kind)
 	require.Equal(t, Stamp{Version: 7, Revision: 9, Term: 2}, ops[2].Return.Stamp)
 
-	require.Equal(t, []Said[Claim]{{Index: 8, At: 9 * time.Millisecond, Node: "n2", What: Claim{Term: 7, Source: "log"}}}, h.Notes().Claims)
+	require.Equal(t, []Observed[Claim]{{Index: 8, At: 9 * time.Millisecond, Node: "n2", What: Claim{Term: 7, Source: "log"}}}, h.Notes().Claims)
 	test, ok := h.Test()
 	require.True(t, ok)
 	require.Equal(t, "raft", test.Target)

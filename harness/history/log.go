@@ -17,14 +17,14 @@ import (
 //
 // It is safe for concurrent use.
 type Log struct {
-	mu    sync.Mutex
-	w     io.Writer
-	clock func() time.Duration
-	last  time.Duration
-	next  int
-	line  []byte
-	err   error
-	tell  []func(Event)
+	mu          sync.Mutex
+	w           io.Writer
+	clock       func() time.Duration
+	last        time.Duration
+	next        int
+	line        []byte
+	err         error
+	subscribers []func(Event)
 }
 
 // NewLog returns a log that writes to w. The function clock returns the time since the start of the run.
@@ -32,11 +32,12 @@ func NewLog(w io.Writer, clock func() time.Duration) *Log {
 	return &Log{w: w, clock: clock}
 }
 
-// Tell registers f to be called with every later event, in order, before Append returns. It must not block or append.
-func (l *Log) Tell(f func(Event)) {
+// Subscribe registers f to be called with every later event, in order, before Append returns. It must not block or
+// append.
+func (l *Log) Subscribe(f func(Event)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.tell = append(l.tell, f)
+	l.subscribers = append(l.subscribers, f)
 }
 
 // Append writes e, and returns it with its index and time. The time is taken during the call. Append an invocation
@@ -61,7 +62,7 @@ func (l *Log) Append(e Event) Event {
 	if _, err := l.w.Write(l.line); err != nil {
 		l.err = fmt.Errorf("write event %d: %w", e.Index, err)
 	}
-	for _, f := range l.tell {
+	for _, f := range l.subscribers {
 		f(e)
 	}
 	return e

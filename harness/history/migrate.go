@@ -48,11 +48,11 @@ func CurrentTestCase(name, entry string) string {
 
 // migrate fills in the properties of a fault that earlier releases did not record.
 func (f *Fault) migrate() {
-	f.Lane = CurrentNemesis(f.Lane)
-	if f.Lane == "random-faults" || f.Lane == "swarm" {
+	f.Stream = CurrentNemesis(f.Stream)
+	if f.Stream == "random-faults" || f.Stream == "swarm" {
 		f.Randomized = true
 	}
-	t := &f.Took
+	t := &f.Impact
 	if len(t.Killed)+len(t.Paused)+len(t.Unplugged) > 0 {
 		return
 	}
@@ -129,7 +129,7 @@ func (t *Test) migrate() {
 	}
 	for _, option := range formerVariant {
 		name, byDefault, _ := strings.Cut(option, "=")
-		if value := t.Options[name]; value != "" && value != byDefault && !slices.Contains(t.Drawn, name) {
+		if value := t.Options[name]; value != "" && value != byDefault && !slices.Contains(t.Randomized, name) {
 			if t.Variant == nil {
 				t.Variant = map[string]string{}
 			}

@@ -22,9 +22,9 @@ func TestMigrate(t *testing.T) {
 		"replace-config":       {``, Impact{}, Impact{}},
 		"amnesia":              {``, Impact{Paused: n1}, Impact{Paused: n1}}, // the recorded impact overrides the name
 	} {
-		f := Fault{F: name, Took: c.recorded}
-		f.Evidence, f.Took.Down, c.want.Down = json.RawMessage(c.evidence), n1, n1
+		f := Fault{F: name, Impact: c.recorded}
+		f.Evidence, f.Impact.Down, c.want.Down = json.RawMessage(c.evidence), n1, n1
 		f.migrate()
-		require.Equal(t, c.want, f.Took, name)
+		require.Equal(t, c.want, f.Impact, name)
 	}
 }

@@ -120,7 +120,7 @@ func (r *noteReader) read(i int, rec *record) error {
 		if err != nil {
 			return fmt.Errorf("the stall: %w", err)
 		}
-		r.Stalls = append(r.Stalls, Said[Stall]{i, rec.at, "", s})
+		r.Stalls = append(r.Stalls, Observed[Stall]{i, rec.at, "", s})
 		return nil
 	case FCapacity:
 		return once(&r.Capacity, f, value, "throughput", "limit")
@@ -188,13 +188,13 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		case c.Source != "log" && c.Source != "status":
 			return fmt.Errorf("the claim of %s has the source %s, which is neither log nor status", quote(node), quote(c.Source))
 		}
-		r.Claims = append(r.Claims, Said[Claim]{i, rec.at, node, c})
+		r.Claims = append(r.Claims, Observed[Claim]{i, rec.at, node, c})
 	case FStatus:
 		s, err := r.statuses.read(value, "role", "term")
 		if err != nil {
 			return fmt.Errorf("the status of %s: %w", quote(node), err)
 		}
-		r.Statuses = append(r.Statuses, Said[Status]{i, rec.at, node, s})
+		r.Statuses = append(r.Statuses, Observed[Status]{i, rec.at, node, s})
 	case FHash:
 		s, err := Strictly[Hash](value.Text(), "revision", "sum")
 		switch {
@@ -203,7 +203,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		case s.Sum == "":
 			return fmt.Errorf("the hash of %s has no sum", quote(node))
 		}
-		r.Hashes = append(r.Hashes, Said[Hash]{i, rec.at, node, s})
+		r.Hashes = append(r.Hashes, Observed[Hash]{i, rec.at, node, s})
 	case FVoters:
 		return r.members(&r.Voters, i, rec.at, node, value.Text())
 	case FStored:
@@ -225,21 +225,21 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		if err != nil {
 			return fmt.Errorf("the alias of %s: %w", quote(node), err)
 		}
-		r.Aliases = append(r.Aliases, Said[Alias]{i, rec.at, node, a})
+		r.Aliases = append(r.Aliases, Observed[Alias]{i, rec.at, node, a})
 	case FAlarm:
 		a, err := Strictly[Alarm](value.Text(), "what", "line")
 		if err != nil {
 			return fmt.Errorf("the alarm of %s: %w", quote(node), err)
 		}
-		r.Alarms = append(r.Alarms, Said[Alarm]{i, rec.at, node, a})
+		r.Alarms = append(r.Alarms, Observed[Alarm]{i, rec.at, node, a})
 	case FBacktrace:
 		return r.backtrace(rec, node)
-	case FTold:
-		t, err := Strictly[Told](value.Text(), "what")
+	case FStep:
+		t, err := Strictly[Step](value.Text(), "what")
 		if err != nil {
 			return fmt.Errorf("the logged step of %s: %w", quote(node), err)
 		}
-		r.Told = append(r.Told, Said[Told]{i, rec.at, node, t})
+		r.LoggedSteps = append(r.LoggedSteps, Observed[Step]{i, rec.at, node, t})
 	case FLost:
 		l, err := Strictly[Lost](value.Text(), "process", "lock", "token", "at_ns")
 		if err == nil {
@@ -248,7 +248,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		if err != nil {
 			return fmt.Errorf("the loss at %s: %w", quote(node), err)
 		}
-		r.Lost = append(r.Lost, Said[Lost]{i, rec.at, node, l})
+		r.Lost = append(r.Lost, Observed[Lost]{i, rec.at, node, l})
 	case FGuarded:
 		g, err := Strictly[Guarded](value.Text(), "seq", "process", "lock", "token", "highest", "value", "accepted")
 		last := uint64(0)
@@ -261,7 +261,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		if err != nil {
 			return fmt.Errorf("the write to %s: %w", quote(node), err)
 		}
-		r.Guarded = append(r.Guarded, Said[Guarded]{i, rec.at, node, g})
+		r.Guarded = append(r.Guarded, Observed[Guarded]{i, rec.at, node, g})
 	case FExit:
 		var e Exit
 		if !value.Empty() {
@@ -270,7 +270,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 				return fmt.Errorf("the exit of %s: %w", quote(node), err)
 			}
 		}
-		r.Exits = append(r.Exits, Said[Exit]{i, rec.at, node, e})
+		r.Exits = append(r.Exits, Observed[Exit]{i, rec.at, node, e})
 		r.inferBacktrace(node, e)
 	case FEarlyExit:
 		e, err := Strictly[Exit](value.Text())
@@ -280,7 +280,7 @@ func (r *noteReader) observed(i int, rec *record, f string) error {
 		case r.in() != PhaseLaunch:
 			return fmt.Errorf("the early exit of %s is recorded outside of phase %s", quote(node), PhaseLaunch)
 		}
-		r.EarlyExits = append(r.EarlyExits, Said[Exit]{i, rec.at, node, e})
+		r.EarlyExits = append(r.EarlyExits, Observed[Exit]{i, rec.at, node, e})
 	default:
 		return fmt.Errorf("unknown note %s of the observer", quote(f))
 	}
@@ -330,7 +330,9 @@ func (r *noteReader) test(i int, value json.RawMessage) error {
 }
 
 // members reads a membership change.
-func (r *noteReader) members(into *[]Said[Members], i int, at time.Duration, by string, value json.RawMessage) error {
+func (r *noteReader) members(
+	into *[]Observed[Members], i int, at time.Duration, by string, value json.RawMessage,
+) error {
 	m, err := Strictly[Members](value, "nodes")
 	switch {
 	case err != nil:
@@ -346,7 +348,7 @@ func (r *noteReader) members(into *[]Said[Members], i int, at time.Duration, by 
 			return fmt.Errorf("the members: %s is named twice", quote(node))
 		}
 	}
-	*into = append(*into, Said[Members]{i, at, by, m})
+	*into = append(*into, Observed[Members]{i, at, by, m})
 	return nil
 }
 

@@ -12,45 +12,45 @@ import (
 // note that cannot be read becomes a [Problem], because it may be the one that matters.
 type Notes struct {
 	// Test describes the run; nil if the history does not.
-	Test     *Test
-	Phases   []Span
-	Faults   []Fault
-	Claims   []Said[Claim]
-	Statuses []Said[Status]
-	Hashes   []Said[Hash]
-	Exits    []Said[Exit]
-	Told     []Said[Told]
-	Alarms   []Said[Alarm]
-	Aliases  []Said[Alias]
+	Test        *Test
+	Phases      []Span
+	Faults      []Fault
+	Claims      []Observed[Claim]
+	Statuses    []Observed[Status]
+	Hashes      []Observed[Hash]
+	Exits       []Observed[Exit]
+	LoggedSteps []Observed[Step]
+	Alarms      []Observed[Alarm]
+	Aliases     []Observed[Alias]
 	// Backtraces has the stacks of the alarms that have one, by the index of the alarm.
 	Backtraces map[int]Backtrace
 	// EarlyExits has the exits of joining members that the launch started again. They are not among Exits.
-	EarlyExits []Said[Exit]
+	EarlyExits []Observed[Exit]
 	// Stored has the readings of the members' disks, and Leaderships the turns of the members as leader.
-	Stored      []Said[Stored]
-	Leaderships []Said[Leadership]
+	Stored      []Observed[Stored]
+	Leaderships []Observed[Leadership]
 	// Probes has the outcomes of the probes, and CPUWaits how long the members waited for a processor.
-	Probes   []Said[Probe]
-	CPUWaits []Said[CPUWait]
+	Probes   []Observed[Probe]
+	CPUWaits []Observed[CPUWait]
 	// Stalls has the long delays of the controller. Machine has the longest, even if this is empty.
-	Stalls []Said[Stall]
+	Stalls []Observed[Stall]
 	// Hangs has what the nodes were doing when some member was stuck, or did not recover.
-	Hangs []Said[Hang]
+	Hangs []Observed[Hang]
 	// Reloads has what restarted members loaded from their disks.
-	Reloads []Said[Reload]
+	Reloads []Observed[Reload]
 	// Gaps say which evidence is missing.
-	Gaps []Said[Gap]
+	Gaps []Observed[Gap]
 	// Lost has the lock losses that holders noticed, and Guarded all writes to guarded resources.
-	Lost    []Said[Lost]
-	Guarded []Said[Guarded]
+	Lost    []Observed[Lost]
+	Guarded []Observed[Guarded]
 	// Taps are the successive states of the tap, and Messages the Raft messages that it recorded.
-	Taps     []Said[Tap]
-	Messages []Said[Message]
+	Taps     []Observed[Tap]
+	Messages []Observed[Message]
 	// Memberships are the membership changes; see [Notes.MembersAt].
-	Memberships []Said[Members]
+	Memberships []Observed[Members]
 	// Voters are the voters from then on, as the leader reported them, in a cluster that may change them by itself.
 	// Initially, all nodes vote.
-	Voters []Said[Members]
+	Voters []Observed[Members]
 	// Machine, Recovery and Last are nil if the run did not record them. In a run with several workloads, only the
 	// views of [History.ByWorkload] have Last.
 	Machine  *Machine
@@ -71,8 +71,8 @@ type Notes struct {
 	lasts map[string]*Last // by workload, if the run has several
 }
 
-// Said is a note about a node.
-type Said[T any] struct {
+// Observed is a note about a node.
+type Observed[T any] struct {
 	Index int // of the event
 	At    time.Duration
 	Node  string

@@ -13,8 +13,8 @@ import (
 
 const aTest = `{"version":1,"target":"raft","nodes":["n1","n2"],"checkers":["linear"]}`
 
-// told builds a history of notes a millisecond apart, each written as "process kind f node value".
-func told(t *testing.T, events ...string) *History {
+// logged builds a history of notes a millisecond apart, each written as "process kind f node value".
+func logged(t *testing.T, events ...string) *History {
 	h := &History{}
 	for i, text := range events {
 		fields := strings.SplitN(text, " ", 5)
@@ -28,7 +28,7 @@ func told(t *testing.T, events ...string) *History {
 }
 
 func TestNotesAreRead(t *testing.T) {
-	h := told(t,
+	h := logged(t,
 		"-3 note test - "+aTest, `-3 note phase - "launch"`, `-3 note phase - "load"`,
 		`-2 note claim n1 {"term":7,"source":"log"}`, `-2 note status n2 {"role":"follower","term":7,"applied":5,"hash":"aa"}`,
 		`-1 invoke kill - {"id":0,"fault":{"nodes":["n1"]}}`, `-1 invoke isolate - {"id":1,"fault":{"nodes":["n2"],"links":[{"from":"n1","to":"n2"}]}}`,
@@ -39,7 +39,7 @@ func TestNotesAreRead(t *testing.T) {
 	n := h.Notes()
 	require.NoError(t, n.Err())
 	require.Equal(t, "raft", n.Test.Target)
-	require.Equal(t, []Said[Claim]{{3, 3 * time.Millisecond, "n1", Claim{Term: 7, Source: "log"}}}, n.Claims)
+	require.Equal(t, []Observed[Claim]{{3, 3 * time.Millisecond, "n1", Claim{Term: 7, Source: "log"}}}, n.Claims)
 	require.Equal(t, uint64(5), n.Statuses[0].What.Applied)
 	require.Equal(t, "bb", n.Hashes[0].What.Sum)
 	require.Equal(t, []string{"bye"}, n.Exits[0].What.Log)
@@ -55,11 +55,11 @@ func TestNotesAreRead(t *testing.T) {
 	require.Len(t, n.Faults, 2)
 	kill, isolate := n.Faults[0], n.Faults[1]
 	require.True(t, kill.Confirmed)
-	require.Equal(t, []string{"n1"}, kill.Took.Down)
+	require.Equal(t, []string{"n1"}, kill.Impact.Down)
 	require.Equal(t, Never, kill.Healed, "it was never healed")
 	require.False(t, isolate.Confirmed)
 	require.True(t, isolate.Nothing)
-	require.Equal(t, []Link{{"n1", "n2"}}, isolate.Took.Cut)
+	require.Equal(t, []Link{{"n1", "n2"}}, isolate.Impact.Cut)
 	require.Equal(t, 10*time.Millisecond, isolate.Healed)
 }
 
@@ -155,12 +155,12 @@ func TestNotesAreReadStrictly(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			events := append(c.before[:len(c.before):len(c.before)], c.event)
 			if len(c.before) > 0 {
-				require.NoError(t, told(t, c.before...).Notes().Err(), "but for the event")
+				require.NoError(t, logged(t, c.before...).Notes().Err(), "but for the event")
 			}
-			require.ErrorContains(t, told(t, events...).Notes().Err(), c.want)
+			require.ErrorContains(t, logged(t, events...).Notes().Err(), c.want)
 		})
 	}
-	two := told(t, append(begin, `-2 note claim - {}`, `-2 note claim - {}`)...)
+	two := logged(t, append(begin, `-2 note claim - {}`, `-2 note claim - {}`)...)
 	require.ErrorContains(t, two.Notes().Err(), "event 3: the \"claim\" names no node; and 1 more events")
 }
 

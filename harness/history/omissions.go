@@ -34,7 +34,7 @@ func (n *Notes) Shortened() string {
 		return ""
 	case n.ranOutOfMemory():
 		cause = fmt.Sprintf("checking more would take over %d MiB (--check-memory)", n.Machine.MemoryLimit>>20)
-	case slices.ContainsFunc(n.Probes, func(p Said[Probe]) bool { return p.What.EndedLoad }):
+	case slices.ContainsFunc(n.Probes, func(p Observed[Probe]) bool { return p.What.EndedLoad }):
 		cause = "the members failed a probe"
 	default:
 		return ""

@@ -16,7 +16,7 @@ const FCPUWait = "cpu-wait"
 // Probe says whether the healthy members answered each kind of call. The calls themselves are in the history too.
 type Probe struct {
 	Members []string      `json:"members"` // the members that were asked
-	Took    time.Duration `json:"took_ns"` // how long the probe lasted
+	Elapsed time.Duration `json:"took_ns"` // how long the probe lasted
 	// Unanswered is empty unless some kind of call got no answer in the time that a cluster has to recover.
 	Unanswered []Unanswered `json:"unanswered,omitempty"`
 	// Unfinished is set if the members answered, but their leader left some work undone for that time.
@@ -97,19 +97,19 @@ func (r *noteReader) probe(i int, rec *record) error {
 	if err != nil {
 		return fmt.Errorf("the probe: %w", err)
 	}
-	r.Probes = append(r.Probes, Said[Probe]{i, rec.at, "", p})
+	r.Probes = append(r.Probes, Observed[Probe]{i, rec.at, "", p})
 	return nil
 }
 
 func (p Probe) validate(at time.Duration) error {
-	if p.Took < 0 || p.Took > at {
-		return fmt.Errorf("it cannot have taken %v", p.Took)
+	if p.Elapsed < 0 || p.Elapsed > at {
+		return fmt.Errorf("it cannot have taken %v", p.Elapsed)
 	}
 	for _, u := range p.Unanswered {
 		if u.Node != "" && !slices.Contains(p.Members, u.Node) {
 			return fmt.Errorf("%s was not asked", quote(u.Node))
 		}
-		if u.Calls < 1 || u.For < 0 || u.For > p.Took {
+		if u.Calls < 1 || u.For < 0 || u.For > p.Elapsed {
 			return fmt.Errorf("it cannot have made %d calls in %v", u.Calls, u.For)
 		}
 	}
@@ -117,7 +117,7 @@ func (p Probe) validate(at time.Duration) error {
 	case u == nil:
 	case !slices.Contains(p.Members, u.Leader):
 		return fmt.Errorf("the leader %s was not asked", quote(u.Leader))
-	case u.For < 0 || u.For > p.Took:
+	case u.For < 0 || u.For > p.Elapsed:
 		return fmt.Errorf("it cannot have waited for %v", u.For)
 	case u.Delay < 0:
 		return fmt.Errorf("its work cannot have been put off for %v", u.Delay)
@@ -133,6 +133,6 @@ func (r *noteReader) cpuWait(i int, rec *record, node string) error {
 	case w.Over <= 0 || w.Share < 0 || w.Share > 1:
 		return fmt.Errorf("the CPU wait of %s cannot be %v of %v", quote(node), w.Share, w.Over)
 	}
-	r.CPUWaits = append(r.CPUWaits, Said[CPUWait]{i, rec.at, node, w})
+	r.CPUWaits = append(r.CPUWaits, Observed[CPUWait]{i, rec.at, node, w})
 	return nil
 }

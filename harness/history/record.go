@@ -17,7 +17,7 @@ const (
 	FClaim    = "claim"    // Observer: a [Claim] of the event's node
 	FStatus   = "status"   // Observer: a [Status] of the event's node
 	FHash     = "hash"     // Observer: a [Hash] of the event's node
-	FTold     = "told"     // Observer: a protocol step that the event's node logged, a [Told]
+	FStep     = "told"     // Observer: a protocol step that the event's node logged, a [Step]
 	FLost     = "lost"     // Observer: a client at the event's node lost its lock, a [Lost]
 	FGuarded  = "guarded"  // Observer: a write to the resource at the event's node, a [Guarded]
 	FAlias    = "alias"    // Observer: the event's node is known to others by an [Alias]
@@ -98,9 +98,9 @@ type Test struct {
 	RecoverWithin time.Duration `json:"recover_within_ns,omitempty"`
 	// OpTimeout is how long a client waits for an answer, unless its call has a timeout of its own; 0 if unknown.
 	OpTimeout time.Duration `json:"op_timeout_ns,omitempty"`
-	// Bug names the planted bug, if any, and Hunt is its reproduction command.
-	Bug  string `json:"bug,omitempty"`
-	Hunt string `json:"hunt,omitempty"`
+	// Bug names the planted bug, if any, and ReproduceWith is its reproduction command.
+	Bug           string `json:"bug,omitempty"`
+	ReproduceWith string `json:"hunt,omitempty"`
 	// Lesson is what the run demonstrates, if it is a demo, or why it should fail, if it is a control.
 	Lesson string `json:"lesson,omitempty"`
 	// Unrelated are the checkers whose violations the planted bug cannot cause. They do not count as finding it.
@@ -111,8 +111,8 @@ type Test struct {
 	Libraries map[string]string `json:"libraries,omitempty"`
 	// KnownBugs are the known bugs of the target's version, and the findings that the user has accepted.
 	KnownBugs []KnownBug `json:"known_bugs,omitempty"`
-	// Tells lists the kinds of protocol steps that nodes log; see [Told].
-	Tells []string `json:"tells,omitempty"`
+	// StepKinds lists the kinds of protocol steps that nodes log; see [Step].
+	StepKinds []string `json:"tells,omitempty"`
 	// Speed is how many times as fast as real time the members' clocks ran; 0 means 1. The history is in real time.
 	Speed int `json:"speed,omitempty"`
 	// Timing has the target's timeouts in real time. It is nil if the target does not report them.
@@ -143,9 +143,9 @@ type Test struct {
 	// Variant has the options that the user gave and that change the system under test. It is nil if the run did not
 	// record them.
 	Variant map[string]string `json:"variant,omitzero"`
-	// Drawn names the options that were chosen at random from the seed.
-	Drawn []string          `json:"drawn,omitempty"`
-	Build map[string]string `json:"build,omitempty"` // the versions of sunder, Go and the kernel
+	// Randomized names the options that were chosen at random from the seed.
+	Randomized []string          `json:"drawn,omitempty"`
+	Build      map[string]string `json:"build,omitempty"` // the versions of sunder, Go and the kernel
 }
 
 // Real converts a duration on the members' clocks to real time. The test may be nil.
@@ -218,12 +218,12 @@ type Hash struct {
 // its effect was observed, and otherwise an "info". A call of "heal" ends the fault.
 type FaultEvent struct {
 	ID int `json:"id"` // the same in all events of one fault
-	// Lane names the fault stream, Fault describes the fault as in a schedule, and Takes is its impact. Only the event
-	// that starts the injection has these three fields.
-	Lane     string          `json:"lane,omitempty"`
-	Fault    json.RawMessage `json:"fault,omitempty"`
-	Takes    *Impact         `json:"takes,omitempty"`
-	Evidence json.RawMessage `json:"evidence,omitempty"` // the observed effect, in the outcome of the injection
+	// Stream names the fault stream, Fault describes the fault as in a schedule, and DeclaredImpact is its impact. Only
+	// the event that starts the injection has these three fields.
+	Stream         string          `json:"lane,omitempty"`
+	Fault          json.RawMessage `json:"fault,omitempty"`
+	DeclaredImpact *Impact         `json:"takes,omitempty"`
+	Evidence       json.RawMessage `json:"evidence,omitempty"` // the observed effect, in the outcome of the injection
 	// Randomized says that the fault's family was chosen at random and not by the user. Only the invoke event has it.
 	Randomized bool `json:"randomized,omitempty"`
 	// Step is the fault's number among the steps of a reproducer, from 1. Only the invoke event has it.
@@ -281,8 +281,8 @@ type LastCall struct {
 	Key string `json:"key"` // its key
 }
 
-// Told is a protocol step that a node logged. Coverage goals and explanations use it. It proves no violation.
-type Told struct {
+// Step is a protocol step that a node logged. Coverage goals and explanations use it. It proves no violation.
+type Step struct {
 	// What is "pre-candidate", "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot",
 	// "saved-snapshot" or "started". It is "bug-triggered" if a planted bug has changed a decision of the node.
 	What string `json:"what"`
@@ -301,33 +301,33 @@ type Told struct {
 	Bug string `json:"bug,omitempty"`
 }
 
-// ToldBugTriggered is the value of [Told].What with which a node reports that a planted bug has changed one of its
+// StepBugTriggered is the value of [Step].What with which a node reports that a planted bug has changed one of its
 // decisions, for the first time since it started. It is not a step of the protocol, and only scores use it.
-const ToldBugTriggered = "bug-triggered"
+const StepBugTriggered = "bug-triggered"
 
-// ToldSavedSnapshot is the value of [Told].What with which a node reports that it has stored a snapshot of its own
+// StepSavedSnapshot is the value of [Step].What with which a node reports that it has stored a snapshot of its own
 // state. That is not a step of the protocol either; it helps to tell known bugs apart.
-const ToldSavedSnapshot = "saved-snapshot"
+const StepSavedSnapshot = "saved-snapshot"
 
-// ToldPreCandidate is the value of [Told].What with which a node reports that it asks whether it could win an election.
+// StepPreCandidate is the value of [Step].What with which a node reports that it asks whether it could win an election.
 // That changes no term, but shows that the node runs.
-const ToldPreCandidate = "pre-candidate"
+const StepPreCandidate = "pre-candidate"
 
-// ToldStarted is the value of [Told].What with which a node reports that it has started a Raft group.
-const ToldStarted = "started"
+// StepStarted is the value of [Step].What with which a node reports that it has started a Raft group.
+const StepStarted = "started"
 
-// The protocol steps that are values of [Told].What.
+// The protocol steps that are values of [Step].What.
 const (
-	ToldCandidate         = "candidate"          // it stands for election in a term
-	ToldVote              = "vote"               // it votes for another node in a term
-	ToldSendsSnapshot     = "sends-snapshot"     // it sends a snapshot to a follower
-	ToldFollower          = "follower"           // it becomes a follower in a term
-	ToldInstalledSnapshot = "installed-snapshot" // it has replaced its state by a snapshot
+	StepCandidate         = "candidate"          // it stands for election in a term
+	StepVote              = "vote"               // it votes for another node in a term
+	StepSendsSnapshot     = "sends-snapshot"     // it sends a snapshot to a follower
+	StepFollower          = "follower"           // it becomes a follower in a term
+	StepInstalledSnapshot = "installed-snapshot" // it has replaced its state by a snapshot
 )
 
-// AllTold returns all protocol steps that are values of [Told].What.
-func AllTold() []string {
-	return []string{ToldCandidate, ToldVote, ToldFollower, ToldSendsSnapshot, ToldInstalledSnapshot}
+// AllSteps returns all protocol steps that are values of [Step].What.
+func AllSteps() []string {
+	return []string{StepCandidate, StepVote, StepFollower, StepSendsSnapshot, StepInstalledSnapshot}
 }
 
 // Alias is the name under which a node appears in logs, such as its Raft ID.
@@ -372,8 +372,8 @@ type Machine struct {
 
 // Stall is a period in which the controller did not run.
 type Stall struct {
-	// Took is how late a timer fired. Delays of under half a second are not recorded.
-	Took time.Duration `json:"took_ns"`
+	// Elapsed is how late a timer fired. Delays of under half a second are not recorded.
+	Elapsed time.Duration `json:"took_ns"`
 }
 
 // Awaited is the argument of the operation await, which blocks until its key changes.

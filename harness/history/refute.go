@@ -15,7 +15,7 @@ func (r *noteReader) refuteFaults() {
 	pending := make(map[string][]*Fault) // by node, in the order in which they began
 	for i := range r.Faults {
 		if f := &r.Faults[i]; f.Confirmed {
-			for _, node := range f.Took.silenced() {
+			for _, node := range f.Impact.silenced() {
 				if slices.Contains(r.Test.Nodes, node) {
 					pending[node] = append(pending[node], f)
 				}
@@ -60,8 +60,8 @@ func (t Impact) silenced() []string {
 func (r *noteReader) restarting(c Call, f *Fault) bool {
 	during := func(from, to time.Duration) bool { return from <= c.End() && c.Begin() <= to }
 	return slices.ContainsFunc(r.Faults, func(other Fault) bool {
-		upgraded := slices.Contains(other.Took.Version, c.Node())
+		upgraded := slices.Contains(other.Impact.Version, c.Node())
 		return other.Index != f.Index && (upgraded && during(other.Began, other.InForce) ||
-			(upgraded || slices.Contains(other.Took.Down, c.Node())) && during(other.Healing, other.Healed))
+			(upgraded || slices.Contains(other.Impact.Down, c.Node())) && during(other.Healing, other.Healed))
 	})
 }

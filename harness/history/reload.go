@@ -36,6 +36,6 @@ func (r *noteReader) reload(i int, rec *record, node string) error {
 	if err != nil {
 		return fmt.Errorf("the reload of %s: %w", quote(node), err)
 	}
-	r.Reloads = append(r.Reloads, Said[Reload]{i, rec.at, node, l})
+	r.Reloads = append(r.Reloads, Observed[Reload]{i, rec.at, node, l})
 	return nil
 }

@@ -11,8 +11,8 @@ const FLeadership = "leadership"
 
 // Leadership says how far the healed cluster got when a member was to lead it. Each step needs the one before it.
 type Leadership struct {
-	// Took is how long the steps took, or how long the failed one was tried.
-	Took time.Duration `json:"took_ns"`
+	// Elapsed is how long the steps took, or how long the failed one was tried.
+	Elapsed time.Duration `json:"took_ns"`
 	// Led says that the member became the leader, and Wrote that it then acknowledged a write.
 	Led   bool `json:"led"`
 	Wrote bool `json:"wrote"`
@@ -40,9 +40,9 @@ func (r *noteReader) leadership(i int, rec *record, node string) error {
 		return fmt.Errorf("the leadership of %s: %w", quote(node), err)
 	case r.in() != PhaseFinal:
 		return fmt.Errorf("the leadership of %s is recorded outside of phase %s", quote(node), PhaseFinal)
-	case l.Took < 0 || l.Wrote && !l.Led || len(l.Behind) > 0 && !l.Wrote:
+	case l.Elapsed < 0 || l.Wrote && !l.Led || len(l.Behind) > 0 && !l.Wrote:
 		return fmt.Errorf("the leadership of %s contradicts itself", quote(node))
 	}
-	r.Leaderships = append(r.Leaderships, Said[Leadership]{i, rec.at, node, l})
+	r.Leaderships = append(r.Leaderships, Observed[Leadership]{i, rec.at, node, l})
 	return nil
 }

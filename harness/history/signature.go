@@ -11,12 +11,12 @@ import (
 //
 // There are three questions, and each errs on the safe side:
 //
-//   - Has a person accepted this violation? A match lets a run pass, so its signature must be [SignatureListed], or else all its
-//     former ones; see [Signatures.FormerlyListed].
+//   - Has a person accepted this violation? A match lets a run pass, so its signature must be [SignatureListed], or
+//     else all its former ones; see [Signatures.FormerlyListed].
 //   - Is this the violation that a test looks for? A match makes the test fail, so one former signature is enough for
 //     [Signatures.Has], and a test of absence also counts what [IsVariant].
-//   - May two violations be one bug? [RelatedSignatures] only guesses. It groups findings and counts the hits of a reproducer,
-//     and never accepts anything.
+//   - May two violations be one bug? [RelatedSignatures] only guesses. It groups findings and counts the hits
+//     of a reproducer, and never accepts anything.
 
 // anyRace is the signature of a data race whose functions are unknown. Those of other races are its variants.
 const anyRace = "log/panic/warning-data-race"
@@ -26,8 +26,8 @@ func SignatureListed(list []string, signature string) bool {
 	return slices.Contains(list, signature) || IsVariant(signature, anyRace) && slices.Contains(list, anyRace)
 }
 
-// RetiredSignature reports whether a former signature is no longer given to any violation. The one exception still names the
-// other violations that it covered.
+// RetiredSignature reports whether a former signature is no longer given to any violation. The one exception still
+// names the other violations that it covered.
 func RetiredSignature(former string) bool { return former != "watch/broken-watch/events-go-back" }
 
 // IsVariant reports whether a signature is a narrower form of another.
@@ -50,8 +50,8 @@ func (n Signatures) FormerlyListed(listed func(signature string) bool) bool {
 	return len(n.Former) > 0 && !slices.ContainsFunc(n.Former, func(former string) bool { return !listed(former) })
 }
 
-// SignatureGroup returns what related signatures share. One bug can give a checker several anomalies, so that is the checker.
-// But crashes in different places are different bugs, so each is a group of its own.
+// SignatureGroup returns what related signatures share. One bug can give a checker several anomalies, so that is the
+// checker. But crashes in different places are different bugs, so each is a group of its own.
 func SignatureGroup(signature string) string {
 	checker, rest, _ := strings.Cut(signature, "/")
 	anomaly, _, _ := strings.Cut(rest, "/")
@@ -61,7 +61,8 @@ func SignatureGroup(signature string) string {
 	return checker
 }
 
-// RelatedSignatures reports whether a violation may have the same cause as a finding, which may leave out the place of a crash.
+// RelatedSignatures reports whether a violation may have the same cause as a finding, which may leave out the place of
+// a crash.
 func RelatedSignatures(finding, signature string) bool {
 	return SignatureGroup(finding) == SignatureGroup(signature) || IsVariant(signature, finding)
 }

@@ -94,6 +94,6 @@ func (r *noteReader) stored(i int, rec *record, node string) error {
 	if err != nil {
 		return fmt.Errorf("the stored state of %s: %w", quote(node), err)
 	}
-	r.Stored = append(r.Stored, Said[Stored]{i, rec.at, node, s})
+	r.Stored = append(r.Stored, Observed[Stored]{i, rec.at, node, s})
 	return nil
 }

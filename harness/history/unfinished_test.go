@@ -17,7 +17,7 @@ func TestUnfinishedWorkIsValidated(t *testing.T) {
 		"a negative time":  {Unfinished{Leader: "n1", For: -1}, false},
 		"another leader":   {Unfinished{Leader: "n2"}, false},
 	} {
-		err := Probe{Members: []string{"n1"}, Took: time.Second, Unfinished: &tt.work}.validate(time.Minute)
+		err := Probe{Members: []string{"n1"}, Elapsed: time.Second, Unfinished: &tt.work}.validate(time.Minute)
 		require.Equal(t, tt.valid, err == nil, name)
 	}
 }

@@ -123,7 +123,7 @@ func (r *noteReader) tap(i int, at time.Duration, value json.RawMessage) error {
 	if err != nil {
 		return fmt.Errorf("the tap: %w", err)
 	}
-	r.Taps = append(r.Taps, Said[Tap]{i, at, "", t})
+	r.Taps = append(r.Taps, Observed[Tap]{i, at, "", t})
 	return nil
 }
 
@@ -141,6 +141,6 @@ func (r *noteReader) message(i int, at time.Duration, node string, value json.Ra
 	if err != nil {
 		return fmt.Errorf("the message of %s: %w", quote(node), err)
 	}
-	r.Messages = append(r.Messages, Said[Message]{i, at, node, m})
+	r.Messages = append(r.Messages, Observed[Message]{i, at, node, m})
 	return nil
 }

@@ -31,24 +31,24 @@ func TestProgramsAreCached(t *testing.T) {
 	var both sync.WaitGroup
 	for range 2 {
 		both.Go(func() {
-			var said strings.Builder
-			got, err := Program(t.Context(), r, runtime.GOARCH, false, &said)
+			var output strings.Builder
+			got, err := Program(t.Context(), r, runtime.GOARCH, false, &output)
 			require.NoError(t, err)
 			require.Equal(t, path, got)
 		})
 	}
 	both.Wait()
-	var said strings.Builder
-	_, err = Program(t.Context(), r, runtime.GOARCH, false, &said)
+	var output strings.Builder
+	_, err = Program(t.Context(), r, runtime.GOARCH, false, &output)
 	require.NoError(t, err)
-	require.Empty(t, said.String(), "it was there")
-	_, err = Program(t.Context(), r, runtime.GOARCH, true, &said)
+	require.Empty(t, output.String(), "it was there")
+	_, err = Program(t.Context(), r, runtime.GOARCH, true, &output)
 	require.NoError(t, err)
-	require.Contains(t, said.String(), "building tool v1.2.0 from example.com/tool")
-	require.Contains(t, said.String(), "is built")
+	require.Contains(t, output.String(), "building tool v1.2.0 from example.com/tool")
+	require.Contains(t, output.String(), "is built")
 
 	t.Setenv("PATH", "")
-	_, err = Program(t.Context(), r, runtime.GOARCH, true, &said)
+	_, err = Program(t.Context(), r, runtime.GOARCH, true, &output)
 	require.Error(t, err)
 	_, there, err = Cached(r, runtime.GOARCH)
 	require.NoError(t, err)

@@ -52,14 +52,14 @@ func TestCgoIsNotLeftOutSilently(t *testing.T) {
 	} {
 		files := map[string]string{"c.go": cgo + "func save() {}"}
 		maps.Copy(files, c.files)
-		var said strings.Builder
-		_, err := Program(t.Context(), Recipe{Name: "kv", Checkout: &Checkout{Dir: treeOf(t, files)}}, runtime.GOARCH, false, &said)
+		var output strings.Builder
+		_, err := Program(t.Context(), Recipe{Name: "kv", Checkout: &Checkout{Dir: treeOf(t, files)}}, runtime.GOARCH, false, &output)
 		if !c.builds {
 			require.ErrorContains(t, err, advice, name)
 			continue
 		}
 		require.NoError(t, err, name)
-		require.Contains(t, said.String(), advice)
-		require.Contains(t, said.String(), "warning: kv has no failpoints")
+		require.Contains(t, output.String(), advice)
+		require.Contains(t, output.String(), "warning: kv has no failpoints")
 	}
 }

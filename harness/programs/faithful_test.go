@@ -20,10 +20,10 @@ import (
 
 // mustBuild returns a recipe's program, and what its build said.
 func mustBuild(t *testing.T, r Recipe) (program, notes string) {
-	var said strings.Builder
-	program, err := Program(t.Context(), r, runtime.GOARCH, false, &said)
+	var output strings.Builder
+	program, err := Program(t.Context(), r, runtime.GOARCH, false, &output)
 	require.NoError(t, err)
-	return program, said.String()
+	return program, output.String()
 }
 
 func outputOf(t *testing.T, cmd *exec.Cmd) string {

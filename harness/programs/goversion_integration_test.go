@@ -27,11 +27,11 @@ func TestBuildChangesToTheKnownGo(t *testing.T) {
 			require.ErrorContains(t, err, "GOTOOLCHAIN=local forbids other versions; set GOTOOLCHAIN=auto, or install "+clock.KnownGo)
 
 			t.Setenv("GOTOOLCHAIN", "auto")
-			var said strings.Builder
-			program, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), &said)
+			var output strings.Builder
+			program, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), &output)
 			require.NoError(t, err)
 			requireContains(t, program, clock.Env)
-			require.Contains(t, said.String(), "tool is built with "+clock.KnownGo+", instead of "+c.version)
+			require.Contains(t, output.String(), "tool is built with "+clock.KnownGo+", instead of "+c.version)
 		})
 	}
 }

@@ -59,9 +59,9 @@ func TestACheckoutWithAnOldHTTP2(t *testing.T) {
 	tidy.Dir = tree
 	outputOf(t, tidy)
 
-	var said strings.Builder
+	var output strings.Builder
 	r := Recipe{Name: "kv", Local: true, Checkout: &Checkout{Dir: tree}}
-	_, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), &said)
+	_, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), &output)
 	require.NoError(t, err)
-	require.Contains(t, said.String(), "kv is built with the tag http2legacy")
+	require.Contains(t, output.String(), "kv is built with the tag http2legacy")
 }

@@ -53,8 +53,8 @@ func main() { var n uint64 = size; println(n, delay.String(), twice, config{Pool
 	} {
 		cmd := exec.CommandContext(t.Context(), program)
 		cmd.Env = append(os.Environ(), LimitsEnv+"="+c.limits)
-		said, err := cmd.CombinedOutput()
-		require.Equal(t, c.want, string(said))
+		output, err := cmd.CombinedOutput()
+		require.Equal(t, c.want, string(output))
 		require.Equal(t, c.fails, err != nil, c.limits)
 	}
 }

@@ -37,12 +37,12 @@ func canBuildRace(ctx context.Context) (err error) {
 	words := append(strings.Fields(string(out)), "-static", "-pthread", "main.c")
 	link := exec.CommandContext(ctx, words[0], words[1:]...)
 	link.Dir = dir
-	said, err := link.CombinedOutput()
+	output, err := link.CombinedOutput()
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return fmt.Errorf("the race detector needs a C compiler and a static C library; install gcc and libc6-dev or "+
-		"glibc-static, or set CC: %s", strings.TrimSpace(err.Error()+"\n"+tail(string(said))))
+		"glibc-static, or set CC: %s", strings.TrimSpace(err.Error()+"\n"+tail(string(output))))
 }
 
 // checkRace returns an error if the recipe needs the race detector, and that cannot be built for an architecture.

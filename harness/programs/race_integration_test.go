@@ -21,6 +21,6 @@ func TestRaceBuild(t *testing.T) {
 	program, err := Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	require.True(t, runsInScratch(program, runtime.GOARCH))
-	said, _ := exec.CommandContext(t.Context(), program).CombinedOutput() // the detector sets the exit code
-	require.Contains(t, string(said), "WARNING: DATA RACE")
+	output, _ := exec.CommandContext(t.Context(), program).CombinedOutput() // the detector sets the exit code
+	require.Contains(t, string(output), "WARNING: DATA RACE")
 }

@@ -34,9 +34,9 @@ func TestChangedSource(t *testing.T) {
 		for switched, want := range map[string]string{"": "here\n", "there": there, "a,there,b": there, "ther": "here\n"} {
 			cmd := exec.CommandContext(t.Context(), program)
 			cmd.Env = append(os.Environ(), SwitchEnv+"="+switched)
-			said, err := cmd.CombinedOutput()
+			output, err := cmd.CombinedOutput()
 			require.NoError(t, err)
-			require.Equal(t, want, string(said), switched)
+			require.Equal(t, want, string(output), switched)
 		}
 	}
 	for _, c := range []struct {

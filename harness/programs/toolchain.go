@@ -195,7 +195,7 @@ func (t toolchain) run(ctx context.Context, progress io.Writer, args ...string) 
 }
 
 // advice returns the remedy for a common build error, or "".
-func advice(said string) string {
+func advice(text string) string {
 	for what, helps := range map[string]string{
 		"no space left on device": "the module cache and the build cache need several gigabytes: make room where 'go env " +
 			"GOMODCACHE GOCACHE TMPDIR' says, or set them to a larger disk",
@@ -213,7 +213,7 @@ func advice(said string) string {
 			"give others as .a files, by an absolute path",
 		"dial tcp": "the module proxy cannot be reached: 'go env GOPROXY' shows its address",
 	} {
-		if strings.Contains(said, what) {
+		if strings.Contains(text, what) {
 			return "\n" + helps
 		}
 	}
@@ -221,8 +221,8 @@ func advice(said string) string {
 }
 
 // tail returns the last lines of the go command's output, without the names of compiled packages.
-func tail(said string) string {
-	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(said), "\n"), func(line string) bool {
+func tail(text string) string {
+	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(text), "\n"), func(line string) bool {
 		return !strings.ContainsAny(line, " :#")
 	})
 	return strings.Join(lines[max(0, len(lines)-15):], "\n") // the compiler prints a heading and up to eleven lines

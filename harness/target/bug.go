@@ -18,15 +18,15 @@ type Bug struct {
 	// Property names the checkers that detect the bug: "linear", "leader or linear". With Layer, it decides which
 	// violations count as finding the bug; cmd/internal/targetset has the rules.
 	Property string
-	// Hunt is the reproduction command: the flags, in addition to --bug, of a run that should find the bug within about
-	// a minute. If it is empty, the default run is expected to find the bug.
-	Hunt string
+	// ReproduceWith is the reproduction command: the flags, in addition to --bug, of a run that should find the bug within
+	// about a minute. If it is empty, the default run is expected to find the bug.
+	ReproduceWith string
 	// HeldOut says that the defaults were not tuned on this bug. Such bugs show how well the defaults work on unknown
 	// bugs.
 	HeldOut bool
-	// NotByDefault says that a default run is not expected to find the bug. Only its Hunt or tests of the target's core
-	// do, or, if it has Edits and no Hunt, no run is known to find it reliably. Scores leave it out unless it is asked
-	// for.
+	// NotByDefault says that a default run is not expected to find the bug. Only its ReproduceWith or tests of the
+	// target's core do, or, if it has Edits and no ReproduceWith, no run is known to find it reliably. Scores leave it out
+	// unless it is asked for.
 	NotByDefault bool
 	// Breaks lists the properties of the protocol that a simulation of the target may find violated because of the
 	// bug. One violated property is enough to show the bug. Breaks is nil if only clients can observe the bug.

@@ -43,15 +43,15 @@ type Entry struct {
 	// Shell returns a command line of the system's own client, such as etcdctl, for these client addresses. It may be
 	// nil.
 	Shell func(clients []string) string
-	// Draw chooses reasonable random values for flags of the server, such as timeouts and the snapshot interval. It
+	// RandomFlags chooses reasonable random values for flags of the server, such as timeouts and the snapshot interval. It
 	// must be pure, and may be nil.
-	Draw func(r *rand.Rand) map[string]string
+	RandomFlags func(r *rand.Rand) map[string]string
 	// Search chooses further settings for the runs of a search, which test rare code: values of the flags of 'sunder run',
-	// such as "limits" and "target-flag", by name. Its target flags are added to those of Draw, and override them. It must
-	// be pure, and may be nil.
+	// such as "limits" and "target-flag", by name. Its target flags are added to those of RandomFlags, and override them.
+	// It must be pure, and may be nil.
 	Search func(r *rand.Rand, version string) map[string]string
-	// Speed returns the harness.Test.Speed of most default runs, given the flags that Draw chose. If it is nil, they run
-	// at real speed.
+	// Speed returns the harness.Test.Speed of most default runs, given the flags that RandomFlags chose. If it is nil,
+	// they run at real speed.
 	Speed func(flags map[string]string) int
 	// MostClients is the largest number of clients that default runs choose, for targets where each client is
 	// expensive. 0 means that the target sets no limit.

@@ -22,12 +22,12 @@ type ReadinessParser interface {
 }
 
 // StepParser is a target whose members log further steps of their protocol: that they stand for election, vote, or send
-// a snapshot. Package waypoint uses these lines to detect which coverage goals a run has reached.
+// a snapshot. Reports use these lines to detect which coverage goals a run has reached.
 type StepParser interface {
-	// Tells returns the kinds of steps that members log; see [history.Told]. A coverage goal that needs another kind
+	// StepKinds returns the kinds of steps that members log; see [history.Step]. A coverage goal that needs another kind
 	// is never reached with this target.
-	Tells() []string
-	Tell(line []byte) (t history.Told, ok bool)
+	StepKinds() []string
+	ParseStep(line []byte) (t history.Step, ok bool)
 }
 
 // AliasParser is a target whose members appear in each other's logs under another name, such as a numeric ID. Each

@@ -132,12 +132,12 @@ type Expirer interface {
 
 // WaitCaller is a workload with clients that wait for changes.
 type WaitCaller interface {
-	// StandingCall returns the next call of a client that waits at one member for a key of its own to change. That is a
+	// WaitingCall returns the next call of a client that waits at one member for a key of its own to change. That is a
 	// lasting call, which returns at the first change, or one that prepares it. ok is false if c cannot wait that way.
-	StandingCall(c target.Client, r *rand.Rand, t Turn) (call Call, ok bool)
+	WaitingCall(c target.Client, r *rand.Rand, t Turn) (call Call, ok bool)
 	// WakingCall returns the next call of a client that ends a wait: a write of its key, and then a read that shows
 	// whether its member has the change. ok is false once both have succeeded.
-	WakingCall(standing Call, t Turn) (call Call, ok bool)
+	WakingCall(waiting Call, t Turn) (call Call, ok bool)
 }
 
 // ProbeCaller is a workload that can generate a call of a given kind. The call is well-formed, so that only a member

@@ -70,11 +70,11 @@ func Check(ctx context.Context, kind fault.ActionKind, d fault.Action) error {
 	return nil
 }
 
-// checkImpact checks that kind.Takes is deterministic and rejects invalid actions, and returns the impact of d.
+// checkImpact checks that kind.Impact is deterministic and rejects invalid actions, and returns the impact of d.
 func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) {
-	impact, err := kind.Takes(d)
+	impact, err := kind.Impact(d)
 	if err != nil {
-		return impact, fmt.Errorf("the action is rejected by Takes: %w", err)
+		return impact, fmt.Errorf("the action is rejected by Impact: %w", err)
 	}
 	text, err := json.Marshal(d)
 	if err != nil {
@@ -84,7 +84,7 @@ func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) 
 	if err := json.Unmarshal(text, &read); err != nil {
 		return impact, err
 	}
-	again, err := kind.Takes(read)
+	again, err := kind.Impact(read)
 	if err != nil || !reflect.DeepEqual(impact, again) {
 		return impact, fmt.Errorf("the impact is %v, but %v (%w) after a JSON round trip", impact, again, err)
 	}
@@ -104,10 +104,10 @@ func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) 
 	})
 	odd := d
 	odd.With = json.RawMessage(`{"no such setting":1}`)
-	if _, err := kind.Takes(odd); err == nil {
+	if _, err := kind.Impact(odd); err == nil {
 		return impact, errors.New("an unknown setting is accepted")
 	}
-	if _, err := kind.Takes(fault.Action{Kind: d.Kind, With: d.With}); err == nil {
+	if _, err := kind.Impact(fault.Action{Kind: d.Kind, With: d.With}); err == nil {
 		return impact, errors.New("an action without nodes or links is accepted")
 	}
 	return impact, nil

@@ -116,8 +116,8 @@ func TestFaultyActionsAreCaught(t *testing.T) {
 			}
 		},
 		"the declared impact is {Down:[n3] ": func(k *fault.ActionKind) { // it declares the wrong impact
-			k.Takes = func(d fault.Action) (history.Impact, error) {
-				if _, err := right.Takes(d); err != nil {
+			k.Impact = func(d fault.Action) (history.Impact, error) {
+				if _, err := right.Impact(d); err != nil {
 					return history.Impact{}, err
 				}
 				return history.Impact{Down: []string{"n3"}}, nil
@@ -130,10 +130,10 @@ func TestFaultyActionsAreCaught(t *testing.T) {
 			}
 		},
 		"an unknown setting is accepted": func(k *fault.ActionKind) {
-			k.Takes = func(d fault.Action) (history.Impact, error) { return history.Impact{Down: d.Nodes}, nil }
+			k.Impact = func(d fault.Action) (history.Impact, error) { return history.Impact{Down: d.Nodes}, nil }
 		},
 		"the action declares no impact": func(k *fault.ActionKind) {
-			k.Takes = func(fault.Action) (history.Impact, error) { return history.Impact{}, nil }
+			k.Impact = func(fault.Action) (history.Impact, error) { return history.Impact{}, nil }
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -36,7 +36,7 @@ func Markdown(s reports.Suite) string {
 		s.Count(reports.Unknown),
 		s.Count(reports.Broken),
 		s.Count(reports.NotRun),
-		s.Took.Round(time.Second),
+		s.Elapsed.Round(time.Second),
 	)
 	writeTotals(&b, s)
 	writeFindings(&b, s)
@@ -72,7 +72,7 @@ func Markdown(s reports.Suite) string {
 			marks[o.Status],
 			o.Status,
 			markdown(o.Name),
-			o.Took.Round(100*time.Millisecond),
+			o.Elapsed.Round(100*time.Millisecond),
 			markdown(reason(o)),
 		)
 		if b.Len()+len(line) > maxMarkdown-200 {

@@ -176,7 +176,7 @@ func newIndex(found reports.Runs) index {
 		} else {
 			x.Counts[r.Status]++
 		}
-		row := rows[r.Cell()]
+		row := rows[r.TestCaseKey()]
 		if row == nil {
 			target := r.Target
 			if r.Fleet != "" {
@@ -192,7 +192,7 @@ func newIndex(found reports.Runs) index {
 			if r.Name != "" {
 				row.Target = r.Name + ": " + target
 			}
-			rows[r.Cell()] = row
+			rows[r.TestCaseKey()] = row
 			order = append(order, row)
 		}
 		row.Squares = append(row.Squares, r)

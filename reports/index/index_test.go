@@ -19,8 +19,8 @@ import (
 )
 
 func aSuite() reports.Suite {
-	return reports.Suite{Name: "nightly", Started: time.Date(2026, 11, 22, 1, 2, 3, 0, time.UTC), Took: 90 * time.Second, Outcomes: []reports.Outcome{
-		{Name: "raft seed 1", Class: "raft.local", Status: reports.Passed, Expect: "valid", Why: "all well", Command: "sunder run --seed 1", Took: time.Second},
+	return reports.Suite{Name: "nightly", Started: time.Date(2026, 11, 22, 1, 2, 3, 0, time.UTC), Elapsed: 90 * time.Second, Outcomes: []reports.Outcome{
+		{Name: "raft seed 1", Class: "raft.local", Status: reports.Passed, Expect: "valid", Why: "all well", Command: "sunder run --seed 1", Elapsed: time.Second},
 		{Name: "raft bug=x", Class: "raft.local", Status: reports.Failed, Expect: "invalid", Why: "a violation was expected, and none was found", Command: "sunder run --bug x"},
 		{Name: "etcd", Class: "etcd.docker", Status: reports.Unknown, Expect: "valid", Why: "out of its time budget <b>&\x00\x1b[31m]]>", Command: "sunder run | x ```"},
 		{Name: "consul", Class: "consul.docker", Status: reports.Broken, Expect: "valid", Why: "no Docker\nat all", Command: "sunder run", Dir: "20261122-x"},
@@ -31,7 +31,7 @@ func aSuite() reports.Suite {
 // Jenkins' junit-10.xsd allows only these attributes on the root, and times with at most three decimals.
 func TestJUnitFitsTheSchema(t *testing.T) {
 	s := aSuite()
-	s.Took, s.Outcomes[0].Took = 1234567891, 1
+	s.Elapsed, s.Outcomes[0].Elapsed = 1234567891, 1
 	var b bytes.Buffer
 	require.NoError(t, JUnit(&b, s))
 	require.Regexp(t, `<testsuites name="\w+" tests="5" failures="1" errors="3" time="1.234">`, b.String())

@@ -62,7 +62,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		Tests:     len(s.Outcomes),
 		Failures:  s.Count(reports.Failed),
 		Errors:    s.Count(reports.Broken) + s.Count(reports.Unknown) + s.Count(reports.NotRun),
-		Time:      junitTime(s.Took),
+		Time:      junitTime(s.Elapsed),
 		Timestamp: s.Started.UTC().Format("2006-01-02T15:04:05"),
 		Findings:  printable(findingLines(s)),
 		Warnings:  printable(strings.Join(s.Warnings, "\n")),
@@ -72,7 +72,7 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		c := junitCase{
 			Name:  printable(names[i]),
 			Class: strings.ReplaceAll(printable(o.Class), ".", "_"), // Jenkins takes a dot for the end of a package
-			Time:  junitTime(o.Took),
+			Time:  junitTime(o.Elapsed),
 			Out:   printable("run it again: " + o.Command),
 		}
 		message := &junitMessage{

@@ -5,9 +5,9 @@ import "github.com/sunder-dev/sunder/checkers/checking"
 // check is a row of "What was checked".
 type check struct {
 	checking.Result
-	// Told is the finding that the story explains, if the result has others too. It takes the place of Why, which
+	// Explained is the finding that the story explains, if the result has others too. It takes the place of Why, which
 	// usually describes the first finding and not the worst.
-	Told *checking.Finding
+	Explained *checking.Finding
 }
 
 // checks returns a row for each result.
@@ -17,7 +17,7 @@ func (p *Page) checks() []check {
 		rows[i].Result = r
 	}
 	if i, finding := p.Summary.Story.Source(p.Results); i >= 0 && len(rows[i].Findings) > 1 {
-		rows[i].Told = &rows[i].Findings[finding]
+		rows[i].Explained = &rows[i].Findings[finding]
 	}
 	return rows
 }

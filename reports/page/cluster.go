@@ -32,16 +32,16 @@ func (p *Page) clusterAt(h *history.History, at time.Duration) (all []nodeAt) {
 			if !inForce(f, at) {
 				continue
 			}
-			if slices.Contains(f.Took.Down, name) {
-				troubles = append(troubles, impact.State(f.Took, name))
+			if slices.Contains(f.Impact.Down, name) {
+				troubles = append(troubles, impact.State(f.Impact, name))
 			}
-			if others := impact.Peers(f.Took.Cut, name); len(others) > 0 {
+			if others := impact.Peers(f.Impact.Cut, name); len(others) > 0 {
 				troubles = append(troubles, "cut off from "+strings.Join(others, " "))
 			}
-			if slices.Contains(f.Took.Disk, name) {
+			if slices.Contains(f.Impact.Disk, name) {
 				troubles = append(troubles, "disk fault")
 			}
-			if slices.Contains(f.Took.Clock, name) {
+			if slices.Contains(f.Impact.Clock, name) {
 				troubles = append(troubles, "clock fault")
 			}
 		}

@@ -47,7 +47,7 @@ type shownDump struct {
 }
 
 // hangOf returns nil if the run recorded no hang, or was valid after all.
-func (p *Page) hangOf(hangs []history.Said[history.Hang]) *hangSection {
+func (p *Page) hangOf(hangs []history.Observed[history.Hang]) *hangSection {
 	if len(hangs) == 0 || p.Verdict == checking.Valid {
 		return nil
 	}

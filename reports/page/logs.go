@@ -39,7 +39,7 @@ var namedTime = regexp.MustCompile(`"(?:@timestamp|ts|time)":\s*"(` + history.Ti
 func StoryLogs(dir string, h *history.History, s *story.Story, nodes []string) (lines []string) {
 	p := Page{aliases: aliasesOf(h.Notes())}
 	p.Test, p.Known = h.Test()
-	steps := p.tell(h, s.Facts)
+	steps := p.stepsOf(h, s.Facts)
 	p.stepLogs(steps, dir)
 	for _, step := range steps {
 		for _, l := range step.Logs {
@@ -100,14 +100,14 @@ const maxAnswers = 200
 
 // answers returns the changes of node status within a period, formatted as log lines.
 func answers(h *history.History, from, to time.Duration) (lines []logLine) {
-	type said struct {
+	type observed struct {
 		role, leader string
 		term         uint64
 	}
-	last := make(map[string]said)
+	last := make(map[string]observed)
 	for _, e := range h.Notes().Statuses {
 		s := e.What
-		now := said{s.Role, s.Leader, s.Term}
+		now := observed{s.Role, s.Leader, s.Term}
 		news := last[e.Node] != now
 		last[e.Node] = now
 		if !news || e.At < from || e.At > to || len(lines) == maxAnswers {
@@ -162,8 +162,8 @@ func windowOf(path, node string, test history.Test, from, to time.Duration) (lin
 			lines = slices.Delete(lines, maxLogLines/2, maxLogLines/2+1)
 			skipped++
 		}
-		said := strings.ToValidUTF8(timeless(bytes.TrimRight(text, "\r\n")), "\ufffd")
-		lines = append(lines, logLine{at, node, view.Clip(said, maxLogText)})
+		message := strings.ToValidUTF8(timeless(bytes.TrimRight(text, "\r\n")), "\ufffd")
+		lines = append(lines, logLine{at, node, view.Clip(message, maxLogText)})
 	}
 	return lines, skipped, nil // a read error is the end of the file, which may still be growing
 }

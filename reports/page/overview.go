@@ -53,7 +53,7 @@ func drawOverview(
 	top := y
 	y = leaderLanes(d, a, y, l)
 	if y > top {
-		snapshots(d, a, top, l.nodes, h.Notes().Told)
+		snapshots(d, a, top, l.nodes, h.Notes().LoggedSteps)
 	}
 	y = removalLanes(d, a, y, impact.Removals(h.Notes()))
 	for _, t := range totals {
@@ -100,11 +100,11 @@ func removalLanes(d *drawing, a axis, y float64, removals []impact.Removal) floa
 const mostSnapshots = 500
 
 // snapshots marks each snapshot installation in the row of its node.
-func snapshots(d *drawing, a axis, top float64, nodes []string, told []history.Said[history.Told]) {
+func snapshots(d *drawing, a axis, top float64, nodes []string, steps []history.Observed[history.Step]) {
 	marked := 0
-	for _, t := range told {
+	for _, t := range steps {
 		lane := slices.Index(nodes, t.Node)
-		if t.What.What != history.ToldInstalledSnapshot || lane < 0 || marked == mostSnapshots {
+		if t.What.What != history.StepInstalledSnapshot || lane < 0 || marked == mostSnapshots {
 			continue
 		}
 		marked++
@@ -157,8 +157,8 @@ func figuresOf(buckets []bucket) (f figures) {
 		f.Fail = append(f.Fail, round(float64(b.fail)/f.Width))
 		f.Info = append(f.Info, round(float64(b.info)/f.Width))
 		var p50, p99, slowest float64
-		if n := len(b.took); n > 0 {
-			p50, p99, slowest = ms(b.took[n/2]), ms(b.took[n*99/100]), ms(b.took[n-1])
+		if n := len(b.latencies); n > 0 {
+			p50, p99, slowest = ms(b.latencies[n/2]), ms(b.latencies[n*99/100]), ms(b.latencies[n-1])
 		}
 		f.P50, f.P99, f.Max = append(f.P50, p50), append(f.P99, p99), append(f.Max, slowest)
 	}
@@ -228,7 +228,7 @@ func faultLanes(d *drawing, a axis, y float64, faults []history.Fault) float64 {
 // bucket holds the outcomes and latencies of one slice of time.
 type bucket struct {
 	ok, fail, info int
-	took           []time.Duration
+	latencies      []time.Duration
 	middle         time.Duration
 	width          time.Duration
 }
@@ -250,7 +250,7 @@ func fill(h *history.History, a axis) []bucket {
 		case history.OK:
 			b.ok++
 			if !notes.Lasts(op.F()) {
-				b.took = append(b.took, end-op.Begin())
+				b.latencies = append(b.latencies, end-op.Begin())
 			}
 		case history.Fail:
 			b.fail++
@@ -259,7 +259,7 @@ func fill(h *history.History, a axis) []bucket {
 		}
 	}
 	for i := range buckets {
-		slices.Sort(buckets[i].took)
+		slices.Sort(buckets[i].latencies)
 	}
 	return buckets
 }
@@ -304,8 +304,8 @@ func throughput(d *drawing, a axis, y float64, buckets []bucket, load time.Durat
 func latency(d *drawing, a axis, y float64, buckets []bucket) float64 {
 	low, high := math.Inf(1), 0.0
 	for _, b := range buckets {
-		if n := len(b.took); n > 0 {
-			low, high = min(low, b.took[n/2].Seconds()), max(high, b.took[n-1].Seconds())
+		if n := len(b.latencies); n > 0 {
+			low, high = min(low, b.latencies[n/2].Seconds()), max(high, b.latencies[n-1].Seconds())
 		}
 	}
 	heading(d, y, "Latency of ok operations")
@@ -341,10 +341,10 @@ func latency(d *drawing, a axis, y float64, buckets []bucket) float64 {
 		var xs, ys []float64
 		for _, b := range buckets {
 			xs = append(xs, a.x(b.middle))
-			if len(b.took) == 0 {
+			if len(b.latencies) == 0 {
 				ys = append(ys, math.NaN())
 			} else {
-				ys = append(ys, place(c.pick(b.took).Seconds()))
+				ys = append(ys, place(c.pick(b.latencies).Seconds()))
 			}
 		}
 		d.curve(xs, ys, c.class)

@@ -49,7 +49,7 @@ type Page struct {
 	Answers, Brief, KnownBugs []reports.Line
 	Shown                     map[string]bool // checkers that have evidence on the page
 	AllFaults, Unconfirmed    int             // numbers of faults
-	Story                     []told          // the sentences of the explanation
+	Story                     []sentence      // the sentences of the explanation
 	Scene                     *drawing        // the picture of the explanation
 	Steps                     []step
 	Asked                     string // options that differ from the defaults
@@ -88,8 +88,8 @@ type fault struct {
 
 type fact struct{ Name, Value string }
 
-// told is a sentence of the story, with the period around it as a URL fragment.
-type told struct {
+// sentence is a sentence of the story, with the period around it as a URL fragment.
+type sentence struct {
 	Text, Window string
 	ID           int // the ID of its step
 }
@@ -172,7 +172,7 @@ func (p *Page) addHeadline(r reports.Run) {
 	}
 	if s.Story != nil {
 		for _, f := range s.Story.Facts {
-			p.Story = append(p.Story, told{f.Text, view.Window(max(0, f.At-aroundFact), f.At+aroundFact), f.Index})
+			p.Story = append(p.Story, sentence{f.Text, view.Window(max(0, f.At-aroundFact), f.At+aroundFact), f.Index})
 		}
 	}
 }
@@ -226,12 +226,12 @@ func (p *Page) addTables() {
 
 // detail describes the nodes that a fault hit, and its impact.
 func detail(f history.Fault) string {
-	if f.Takes == nil { // the description is all that was recorded
+	if f.DeclaredImpact == nil { // the description is all that was recorded
 		return inWords(f.FaultEvent.Fault)
 	}
 	var what struct {
-		Aim   string   `json:"aim"`
-		Nodes []string `json:"nodes"`
+		Selector string   `json:"aim"`
+		Nodes    []string `json:"nodes"`
 	}
 	if json.Unmarshal(f.FaultEvent.Fault, &what) != nil {
 		return string(f.FaultEvent.Fault)
@@ -243,22 +243,22 @@ func detail(f history.Fault) string {
 		}
 	}
 	add(strings.Join(what.Nodes, " "))
-	if what.Aim != "" {
-		add("(" + what.Aim + ")")
+	if what.Selector != "" {
+		add("(" + what.Selector + ")")
 	}
 	for _, links := range []struct {
 		how  string
 		many int
-	}{{"cut", len(f.Took.Cut)}, {"lossy", len(f.Took.Lossy)}, {"slow", len(f.Took.Slow)},
-		{"garbled", len(f.Took.Garbled)}} {
+	}{{"cut", len(f.Impact.Cut)}, {"lossy", len(f.Impact.Lossy)}, {"slow", len(f.Impact.Slow)},
+		{"garbled", len(f.Impact.Garbled)}} {
 		if links.many > 0 {
 			add(prose.Count(links.many, "link") + " " + links.how)
 		}
 	}
-	if len(f.Took.Version) > 0 {
+	if len(f.Impact.Version) > 0 {
 		add("running another version")
 	}
-	if len(f.Took.Stranded) > 0 {
+	if len(f.Impact.Stranded) > 0 {
 		add("cut off from clients")
 	}
 	return strings.Join(words, " ")

@@ -30,7 +30,7 @@ func render(t testing.TB, h *history.History, trouble string) string {
 	results, err := checkers.Default().Run(t.Context(), h, checkers.ForHistory(h), checking.DefaultOptions())
 	require.NoError(t, err)
 	for i := range results {
-		results[i].Took = 0
+		results[i].Elapsed = 0
 	}
 	dir := filepath.Join(t.TempDir(), "run")
 	require.NoError(t, os.Mkdir(dir, 0o755))
@@ -242,10 +242,10 @@ func BenchmarkWrite(b *testing.B) {
 // A fault is described by its nodes and its impact, or for old runs by the fields that they recorded.
 func TestFaultsInWords(t *testing.T) {
 	links := []history.Link{{From: "n1", To: "n2"}, {From: "n2", To: "n1"}}
-	of := func(fault string, takes *history.Impact) string {
-		f := history.Fault{Fault: json.RawMessage(fault), Takes: takes}
-		if takes != nil {
-			f.Took = *takes
+	of := func(fault string, impact *history.Impact) string {
+		f := history.Fault{Fault: json.RawMessage(fault), DeclaredImpact: impact}
+		if impact != nil {
+			f.Impact = *impact
 		}
 		return detail(f)
 	}
@@ -280,8 +280,8 @@ func TestSites(t *testing.T) {
 func TestMarksOfTheRun(t *testing.T) {
 	h := reportstest.AViolation(t, "k", "2", "n2")
 	for _, node := range []string{"n2", "nobody"} {
-		h.Notes().Told = append(h.Notes().Told, history.Said[history.Told]{
-			At: 100 * time.Millisecond, Node: node, What: history.Told{What: history.ToldInstalledSnapshot},
+		h.Notes().LoggedSteps = append(h.Notes().LoggedSteps, history.Observed[history.Step]{
+			At: 100 * time.Millisecond, Node: node, What: history.Step{What: history.StepInstalledSnapshot},
 		})
 	}
 	text, _, _ := strings.Cut(render(t, h, ""), `<div class="narrow">`)

@@ -90,14 +90,14 @@ func (v observed) timing() (answer, bool) {
 	a := answer{Question: "Is the election timeout long enough?", Look: beats < 3}
 	a.Answer = fmt.Sprintf("Heartbeats are sent every %s. The election timeout is %s, or %.1f heartbeats.",
 		set.Heartbeat, set.Election, beats)
-	var took []time.Duration
+	var durations []time.Duration
 	for op := range v.h.Calls() {
 		if op.Kind() == history.OK && !v.reads(op.F()) {
-			took = append(took, op.End()-op.Begin())
+			durations = append(durations, op.End()-op.Begin())
 		}
 	}
-	if len(took) > 0 {
-		change := median(took)
+	if len(durations) > 0 {
+		change := median(durations)
 		a.Answer += fmt.Sprintf(" The median write took %s, which fits %.0f times into the election timeout.",
 			change.Round(10*time.Microsecond), float64(set.Election)/float64(max(change, 1)))
 		a.Look = a.Look || set.Election < 10*change
@@ -181,11 +181,11 @@ func (v observed) hit(f history.Fault) []string {
 	if !f.Confirmed {
 		return nil
 	}
-	if len(f.Took.Cut) == 0 {
-		return f.Took.Down
+	if len(f.Impact.Cut) == 0 {
+		return f.Impact.Down
 	}
 	members := v.notes.MembersAt(f.Began)
-	return slices.DeleteFunc(slices.Clone(members), func(n string) bool { return !f.Took.CutOff(n, members) })
+	return slices.DeleteFunc(slices.Clone(members), func(n string) bool { return !f.Impact.CutOff(n, members) })
 }
 
 // detection reports the failover time.
@@ -194,18 +194,18 @@ func (v observed) detection() (answer, bool) {
 	if len(all) == 0 || all[0].NewLeader.N == 0 {
 		return answer{}, false
 	}
-	a, took := answer{Question: "How long does a failover take?"}, all[0].NewLeader
-	if took.N == all[0].Unfinished {
-		a.Look, a.Answer = true, prose.Count(took.N, "fault")+" hit the leader, and no new leader was elected."
+	a, elapsed := answer{Question: "How long does a failover take?"}, all[0].NewLeader
+	if elapsed.N == all[0].Unfinished {
+		a.Look, a.Answer = true, prose.Count(elapsed.N, "fault")+" hit the leader, and no new leader was elected."
 		return a, true
 	}
 	a.Answer = fmt.Sprintf("%s took %s (median), %s at most%s",
-		prose.Count(took.N, "failover"), milli(took.Median), milli(took.Most), v.timeouts(took.Most))
+		prose.Count(elapsed.N, "failover"), milli(elapsed.Median), milli(elapsed.Most), v.timeouts(elapsed.Most))
 	if caveat := liveness.TimingCaveat(v.test); caveat != "" {
 		a.Answer += ", " + caveat
 	}
 	a.Answer += "."
-	a.From, a.To = took.MostFrom-time.Second/2, took.MostFrom+took.Most+time.Second/2
+	a.From, a.To = elapsed.MostFrom-time.Second/2, elapsed.MostFrom+elapsed.Most+time.Second/2
 	return a, true
 }
 
@@ -249,7 +249,7 @@ func (v observed) minority() (answer, bool) {
 	}
 	var stretches []stretch
 	for _, f := range v.faults {
-		if len(f.Took.Cut) == 0 {
+		if len(f.Impact.Cut) == 0 {
 			continue
 		}
 		if nodes := v.hit(f); len(nodes) > 0 {

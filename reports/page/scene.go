@@ -87,15 +87,15 @@ func (c *scene) measure() {
 	c.from, c.to = max(0, slices.Min(points)-aroundScene), slices.Max(points)+aroundScene
 	points = append(points, c.from, c.to)
 	for _, f := range c.page.faults {
-		if c.tells(f) && impact.Until(f) < c.to {
+		if c.inStory(f) && impact.Until(f) < c.to {
 			points = append(points, impact.Until(f))
 		}
 	}
 	c.fold = newFold(points, sceneLeft, sceneRight)
 }
 
-// tells reports whether the story lists a fault among its facts.
-func (c *scene) tells(f history.Fault) bool {
+// inStory reports whether the story lists a fault among its facts.
+func (c *scene) inStory(f history.Fault) bool {
 	return slices.ContainsFunc(c.story.Facts, func(fact story.Fact) bool { return fact.Index == f.Index })
 }
 

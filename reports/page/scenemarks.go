@@ -99,7 +99,7 @@ func (c *scene) fault(f story.Fact) (history.Fault, bool) {
 // lanesOf returns the nodes that a fact concerns. A fault that names no node concerns all.
 func (c *scene) lanesOf(f story.Fact) []string {
 	if fault, ok := c.fault(f); ok {
-		if nodes := hitBy(fault.Took); len(nodes) > 0 {
+		if nodes := hitBy(fault.Impact); len(nodes) > 0 {
 			return nodes
 		}
 		return c.page.leaders.nodes
@@ -151,7 +151,7 @@ func (c *scene) factMark(f story.Fact, name string) mark {
 func (c *scene) faultMark(f history.Fault, name string) mark {
 	m := mark{from: c.x(f.Since()), to: c.x(impact.Until(f)), title: story.FaultSentence(f)}
 	m.class, m.label = classImpaired, f.F
-	switch t := f.Took; {
+	switch t := f.Impact; {
 	case slices.Contains(t.Killed, name):
 		m.class, m.label = classDead, impact.State(t, name)
 	case slices.Contains(t.Unplugged, name):
@@ -171,10 +171,10 @@ const maxOtherRows = 3
 // room. They have no number, and a label only if it fits inside the bar.
 func (c *scene) placeOtherFaults() {
 	for _, f := range slices.Backward(c.page.faults) {
-		if c.tells(f) || f.Since() > c.story.At || f.Healed < max(c.story.From, c.from) {
+		if c.inStory(f) || f.Since() > c.story.At || f.Healed < max(c.story.From, c.from) {
 			continue
 		}
-		for _, name := range hitBy(history.Impact{Down: f.Took.Down, Cut: f.Took.Cut}) {
+		for _, name := range hitBy(history.Impact{Down: f.Impact.Down, Cut: f.Impact.Cut}) {
 			m := c.faultMark(f, name)
 			if m.captionWidth()+sceneMargin > m.to-m.from {
 				m.label = ""

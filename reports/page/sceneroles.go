@@ -80,7 +80,7 @@ func (c *scene) role(from, to, y float64, class, title string, labels ...string)
 }
 
 // held returns the lock tenures whose start is a fact of the story.
-func (p *Page) held(s *story.Story) (told []coordination.Tenure) {
+func (p *Page) held(s *story.Story) (reported []coordination.Tenure) {
 	for _, r := range p.Results {
 		for _, a := range r.Attach {
 			if a.Kind != coordination.KindTenures {
@@ -92,10 +92,10 @@ func (p *Page) held(s *story.Story) (told []coordination.Tenure) {
 			}
 			for _, one := range all.All {
 				if slices.ContainsFunc(s.Facts, func(f story.Fact) bool { return f.Index == one.Index }) {
-					told = append(told, one)
+					reported = append(reported, one)
 				}
 			}
-			return told
+			return reported
 		}
 	}
 	return nil

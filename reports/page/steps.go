@@ -18,9 +18,9 @@ type step struct {
 	ID   int
 	At   time.Duration
 	What string
-	// Told is set if the event is a fact of the story.
-	Told  bool
-	Nodes []nodeAt
+	// InStory is set if the event is a fact of the story.
+	InStory bool
+	Nodes   []nodeAt
 	// Links describes the impaired links.
 	Links []string
 	// Open lists the oldest pending calls, and More counts the rest.
@@ -41,7 +41,7 @@ func (p *Page) steps(h *history.History, dir string) []step {
 	from, to := time.Duration(0), history.Never
 	if s := p.Summary.Story; s != nil && len(s.Facts) > 0 {
 		from, to = s.Facts[0].At, s.Facts[len(s.Facts)-1].At
-		all = p.tell(h, s.Facts)
+		all = p.stepsOf(h, s.Facts)
 	}
 	add := func(id int, at time.Duration, what string) {
 		if at >= from && at <= to && !slices.ContainsFunc(all, func(s step) bool { return s.ID == id }) {
@@ -56,10 +56,10 @@ func (p *Page) steps(h *history.History, dir string) []step {
 	for _, c := range h.Notes().Claims {
 		add(c.Index, c.At, fmt.Sprintf("%s won term %d.", c.Node, c.What.Term))
 	}
-	for _, t := range h.Notes().Told {
-		if t.What.What == history.ToldSendsSnapshot || t.What.What == history.ToldInstalledSnapshot {
+	for _, t := range h.Notes().LoggedSteps {
+		if t.What.What == history.StepSendsSnapshot || t.What.What == history.StepInstalledSnapshot {
 			add(t.Index, t.At, fmt.Sprintf("%s %s.", t.Node, map[string]string{
-				history.ToldSendsSnapshot: "sends a snapshot", history.ToldInstalledSnapshot: "installed a snapshot",
+				history.StepSendsSnapshot: "sends a snapshot", history.StepInstalledSnapshot: "installed a snapshot",
 			}[t.What.What]))
 		}
 	}
@@ -73,27 +73,27 @@ func (p *Page) steps(h *history.History, dir string) []step {
 	return all
 }
 
-// tell converts the facts of a story to steps.
-func (p *Page) tell(h *history.History, facts []story.Fact) (all []step) {
+// stepsOf converts the facts of a story to steps.
+func (p *Page) stepsOf(h *history.History, facts []story.Fact) (all []step) {
 	for _, f := range facts {
-		all = append(all, step{ID: f.Index, At: f.At, What: f.Text, Told: true})
+		all = append(all, step{ID: f.Index, At: f.At, What: f.Text, InStory: true})
 	}
 	return all
 }
 
 // fewer drops the earliest steps that are not facts of the story, until maxSteps remain.
 func fewer(all []step) []step {
-	told := 0
+	reported := 0
 	for _, s := range all {
-		if s.Told {
-			told++
+		if s.InStory {
+			reported++
 		}
 	}
-	if told == 0 {
+	if reported == 0 {
 		return all[:min(len(all), maxSteps)]
 	}
 	for i := 0; len(all) > maxSteps && i < len(all); {
-		if all[i].Told {
+		if all[i].InStory {
 			i++
 			continue
 		}
@@ -111,7 +111,7 @@ func (p *Page) linksAt(at time.Duration) (words []string) {
 		for _, one := range []struct {
 			how   string
 			links []history.Link
-		}{{"cut", f.Took.Cut}, {"lossy", f.Took.Lossy}, {"slow", f.Took.Slow}, {"garbled", f.Took.Garbled}} {
+		}{{"cut", f.Impact.Cut}, {"lossy", f.Impact.Lossy}, {"slow", f.Impact.Slow}, {"garbled", f.Impact.Garbled}} {
 			var names []string
 			for _, l := range one.links {
 				names = append(names, l.From+"→"+l.To)

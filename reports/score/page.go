@@ -30,13 +30,13 @@ type page struct {
 type profileColumn struct {
 	Name           string
 	Tuned, HeldOut Totals
-	Right          Right
+	Controls       Controls
 }
 
 type bugRow struct {
-	Bug     string
-	HeldOut bool
-	Cells   []*Row // by profile; nil if the profile has no run of this bug
+	Bug       string
+	HeldOut   bool
+	ByProfile []*Row // by profile; nil if the profile has no run of this bug
 }
 
 type compared struct {
@@ -55,12 +55,12 @@ func (s Score) WritePage(w io.Writer) error {
 	p := page{Score: s}
 	rows := make(map[string]*bugRow)
 	for i, name := range s.Profiles {
-		p.Profiles = append(p.Profiles, profileColumn{name, s.Totals(name, false), s.Totals(name, true), s.Right(name)})
+		p.Profiles = append(p.Profiles, profileColumn{name, s.Totals(name, false), s.Totals(name, true), s.Controls(name)})
 		for _, row := range s.Rows(name) {
 			if rows[row.Bug] == nil {
-				rows[row.Bug] = &bugRow{Bug: row.Bug, HeldOut: row.HeldOut, Cells: make([]*Row, len(s.Profiles))}
+				rows[row.Bug] = &bugRow{Bug: row.Bug, HeldOut: row.HeldOut, ByProfile: make([]*Row, len(s.Profiles))}
 			}
-			rows[row.Bug].Cells[i] = &row
+			rows[row.Bug].ByProfile[i] = &row
 		}
 		for _, other := range s.Profiles[:i] {
 			p.Compared = append(p.Compared, compared{other, name, s.Compare(other, name)})

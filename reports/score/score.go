@@ -200,8 +200,8 @@ type Totals struct {
 	Outcomes    Outcomes
 }
 
-// Right is the result of a profile's control runs, which have no planted bug.
-type Right struct {
+// Controls is the result of a profile's control runs, which have no planted bug.
+type Controls struct {
 	Runs, Passed, Alarms, Unsure, Broken int
 	// Most is the upper bound of the false alarm rate, at 95 % confidence.
 	Most float64
@@ -277,8 +277,8 @@ func (s Score) Totals(profile string, heldOut bool) (t Totals) {
 	return t
 }
 
-// Right returns the result of a profile's control runs.
-func (s Score) Right(profile string) (t Right) {
+// Controls returns the result of a profile's control runs.
+func (s Score) Controls(profile string) (t Controls) {
 	for _, r := range s.Of(profile) {
 		if r.Bug != "" {
 			continue
@@ -343,17 +343,18 @@ type Former struct {
 	RecallHeldOut float64 `json:"recall_held_out"`
 	// Median is the median time to find a bug that is not held out.
 	Median time.Duration `json:"median_ns"`
-	// Alarms counts the false alarms in control runs, and Rights the control runs.
-	Alarms, Rights int
+	// Alarms counts the false alarms in control runs, and Controls the control runs.
+	Alarms   int `json:"Alarms"`
+	Controls int `json:"Rights"`
 }
 
 // InShort summarizes the score for each profile.
 func (s Score) InShort() (all []Former) {
 	for _, p := range s.Profiles {
-		t, h, r := s.Totals(p, false), s.Totals(p, true), s.Right(p)
+		t, h, r := s.Totals(p, false), s.Totals(p, true), s.Controls(p)
 		all = append(all, Former{
 			Started: s.Started, Revision: s.Build["revision"], Profile: p, Recall: t.Recall, RecallHeldOut: h.Recall,
-			Median: t.Median, Alarms: r.Alarms, Rights: r.Runs,
+			Median: t.Median, Alarms: r.Alarms, Controls: r.Runs,
 		})
 	}
 	return all

@@ -30,8 +30,8 @@ import (
 // writes nothing. For a cluster that 'sunder up' keeps running, it also has a page that injects faults.
 type Server struct {
 	Dir string
-	// Hands returns the controls of a run's live cluster, given the name of its directory. It may be nil.
-	Hands func(run string) Hands
+	// Interactive returns the controls of a run's live cluster, given the name of its directory. It may be nil.
+	Interactive func(run string) Interactive
 	// Token authorizes fault injection, and the requests of other users. If it is empty, neither is possible.
 	Token string
 	// Interval is how often live progress is sent; 0 means every second.
@@ -45,8 +45,8 @@ func (s Server) Handler() (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Hands == nil {
-		s.Hands = func(string) Hands { return noLiveCluster{} }
+	if s.Interactive == nil {
+		s.Interactive = func(string) Interactive { return noLiveCluster{} }
 	}
 	mux := http.NewServeMux()
 	s.handle(mux)
@@ -130,8 +130,8 @@ type progress struct {
 	// Number is the place of the run among the Total runs of its suite, from 1. Both are 0 for other runs.
 	Number int `json:"number,omitempty"`
 	Total  int `json:"total,omitempty"`
-	// ByHand is set if the cluster accepts manual faults.
-	ByHand bool `json:"by_hand,omitempty"`
+	// Interactive is set if the cluster accepts manual faults.
+	Interactive bool `json:"by_hand,omitempty"`
 	// Found describes the first violation, if any.
 	Found string `json:"found,omitempty"`
 
@@ -188,9 +188,9 @@ func (s Server) underWay(ctx context.Context, known map[string]*progress) []*pro
 				}
 				if known[name].readOn(filepath.Join(dir, history.File)) == nil {
 					asking, done := context.WithTimeout(ctx, liveStateTimeout)
-					_, err := s.Hands(known[name].Run).State(asking)
+					_, err := s.Interactive(known[name].Run).State(asking)
 					done()
-					known[name].ByHand = err == nil
+					known[name].Interactive = err == nil
 					here = append(here, known[name])
 				}
 			}

@@ -41,14 +41,14 @@ func clueTo(notes *history.Notes, f checking.Finding, p period) (clue, bool) {
 
 // votesIn returns the votes of a term in the tapped messages or, if there are none, in the logs: a node may crash
 // between logging a vote and sending it. Each has its candidate, if that is known. A candidate votes for itself.
-func votesIn(notes *history.Notes, term uint64) (votes []history.Said[string]) {
+func votesIn(notes *history.Notes, term uint64) (votes []history.Observed[string]) {
 	for _, m := range notes.Messages {
 		candidate := m.What.To
 		if m.What.Type == history.MessageRequestVote {
 			candidate = m.Node
 		}
 		if m.What.Term == term && (m.What.Type == history.MessageVote || m.What.Type == history.MessageRequestVote) {
-			votes = append(votes, history.Said[string]{Index: m.Index, At: m.What.Sent, Node: m.Node, What: candidate})
+			votes = append(votes, history.Observed[string]{Index: m.Index, At: m.What.Sent, Node: m.Node, What: candidate})
 		}
 	}
 	if votes != nil {
@@ -56,18 +56,18 @@ func votesIn(notes *history.Notes, term uint64) (votes []history.Said[string]) {
 	}
 
 	byID := make(map[string]string) // a candidacy may be read from its log after a vote for it
-	for _, t := range notes.Told {
-		if t.What.What == history.ToldCandidate && t.What.Term == term && t.What.CandidateID != "" {
+	for _, t := range notes.LoggedSteps {
+		if t.What.What == history.StepCandidate && t.What.Term == term && t.What.CandidateID != "" {
 			byID[t.What.CandidateID] = t.Node
 		}
 	}
-	for _, t := range notes.Told {
+	for _, t := range notes.LoggedSteps {
 		candidate := cmp.Or(t.What.For, byID[t.What.CandidateID])
-		if t.What.What == history.ToldCandidate {
+		if t.What.What == history.StepCandidate {
 			candidate = t.Node
 		}
 		if t.What.Term == term && candidate != "" {
-			votes = append(votes, history.Said[string]{Index: t.Index, At: t.At, Node: t.Node, What: candidate})
+			votes = append(votes, history.Observed[string]{Index: t.Index, At: t.At, Node: t.Node, What: candidate})
 		}
 	}
 	return votes
@@ -107,7 +107,7 @@ func doubleVote(notes *history.Notes, f checking.Finding, p period) (clue, bool)
 
 // fallenTerm finds the first node whose term fell in a period.
 func fallenTerm(notes *history.Notes, p period) (clue, bool) {
-	last := make(map[string]history.Said[history.Status])
+	last := make(map[string]history.Observed[history.Status])
 	for _, s := range notes.Statuses {
 		if s.At > p.to {
 			break
@@ -131,9 +131,9 @@ func fallenTerm(notes *history.Notes, p period) (clue, bool) {
 }
 
 // erased reports whether a fault erased the data of a node between two of its answers, so that its term may fall.
-func erased(notes *history.Notes, from, to history.Said[history.Status]) bool {
+func erased(notes *history.Notes, from, to history.Observed[history.Status]) bool {
 	return slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(f.Took.Erased, to.Node) && f.Began <= to.At && f.Healed >= from.At
+		return slices.Contains(f.Impact.Erased, to.Node) && f.Began <= to.At && f.Healed >= from.At
 	})
 }
 
@@ -169,11 +169,11 @@ func winnerBehind(notes *history.Notes, p period) (clue, bool) {
 }
 
 // candidacy returns the end of the log that an election's winner had as a candidate, if the history has it.
-func candidacy(notes *history.Notes, c history.Said[history.Claim]) (log history.Told, ok bool) {
+func candidacy(notes *history.Notes, c history.Observed[history.Claim]) (log history.Step, ok bool) {
 	recorded := false // an empty log looks like one that is not recorded
-	for _, t := range notes.Told {
+	for _, t := range notes.LoggedSteps {
 		recorded = recorded || t.What.LastIndex > 0
-		if t.Node == c.Node && t.What.What == history.ToldCandidate && t.What.Term == c.What.Term &&
+		if t.Node == c.Node && t.What.What == history.StepCandidate && t.What.Term == c.What.Term &&
 			(!ok || compareLogs(t.What, log) > 0) {
 			log, ok = t.What, true
 		}
@@ -182,18 +182,18 @@ func candidacy(notes *history.Notes, c history.Said[history.Claim]) (log history
 }
 
 // compareLogs orders logs by how up to date they are (Raft §5.4.1).
-func compareLogs(a, b history.Told) int {
+func compareLogs(a, b history.Step) int {
 	return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))
 }
 
-func logEnd(log history.Told) string {
+func logEnd(log history.Step) string {
 	return fmt.Sprintf("a log up to index %d of term %d", log.LastIndex, log.LastTerm)
 }
 
 // voterAhead finds a vote for the winner by a node whose log was more up to date.
-func voterAhead(notes *history.Notes, c history.Said[history.Claim], log history.Told) (Fact, string, bool) {
-	for _, t := range notes.Told {
-		if v := t.What; v.What == history.ToldVote && v.Term == c.What.Term && v.For == c.Node && v.LastTerm < v.Term &&
+func voterAhead(notes *history.Notes, c history.Observed[history.Claim], log history.Step) (Fact, string, bool) {
+	for _, t := range notes.LoggedSteps {
+		if v := t.What; v.What == history.StepVote && v.Term == c.What.Term && v.For == c.Node && v.LastTerm < v.Term &&
 			compareLogs(v, log) > 0 {
 			fact := noted(t.Index, t.Node, t.At, fmt.Sprintf("voted for %s, having %s,", quoted(c.Node), logEnd(v)))
 			fact.Label = fmt.Sprintf("voted for %s, having %s", quoted(c.Node), logEnd(v))
@@ -204,7 +204,7 @@ func voterAhead(notes *history.Notes, c history.Said[history.Claim], log history
 }
 
 // commitAhead finds the first report, from an earlier term, of a commit index beyond the winner's log.
-func commitAhead(notes *history.Notes, c history.Said[history.Claim], log history.Told) (Fact, string, bool) {
+func commitAhead(notes *history.Notes, c history.Observed[history.Claim], log history.Step) (Fact, string, bool) {
 	for _, s := range notes.Statuses {
 		if s.At <= c.At && !s.What.Vague && s.What.Term < c.What.Term && s.What.Commit > log.LastIndex {
 			who := quoted(s.Node)

@@ -70,9 +70,9 @@ func (s *Story) addContext(notes *history.Notes, p period) {
 
 // addSnapshot adds the last snapshot that the blamed node installed in a period, because its answer came from that.
 func (s *Story) addSnapshot(notes *history.Notes, p period) {
-	for _, t := range slices.Backward(notes.Told) {
+	for _, t := range slices.Backward(notes.LoggedSteps) {
 		blamed := len(p.nodes) > 0 && t.Node == p.nodes[0]
-		if blamed && t.What.What == history.ToldInstalledSnapshot && p.from <= t.At && t.At <= p.to {
+		if blamed && t.What.What == history.StepInstalledSnapshot && p.from <= t.At && t.At <= p.to {
 			s.add(noted(t.Index, t.Node, t.At, "installed a snapshot"))
 			return
 		}
@@ -100,7 +100,7 @@ func (s *Story) addRestarts(notes *history.Notes, f checking.Finding, p period) 
 // restartsOf returns the confirmed faults that ended a node's process by one time, and were healed after another.
 func restartsOf(notes *history.Notes, node string, from, to time.Duration) (facts []Fact) {
 	for _, f := range notes.Faults {
-		if f.Confirmed && slices.Contains(f.Took.Killed, node) && f.Healing >= from && f.Since() <= to {
+		if f.Confirmed && slices.Contains(f.Impact.Killed, node) && f.Healing >= from && f.Since() <= to {
 			facts = append(facts, faultFact(f))
 		}
 	}
@@ -117,7 +117,7 @@ func (s *Story) add(f Fact) {
 // require adds the facts that the story lacks, even if it is full.
 func (s *Story) require(facts ...Fact) {
 	for _, f := range facts {
-		if !slices.ContainsFunc(s.Facts, func(told Fact) bool { return told.Index == f.Index }) {
+		if !slices.ContainsFunc(s.Facts, func(explained Fact) bool { return explained.Index == f.Index }) {
 			s.Facts = append(s.Facts, f)
 		}
 	}
@@ -128,7 +128,7 @@ func faultFact(f history.Fault) Fact {
 }
 
 // won returns the fact that a node won an election.
-func won(c history.Said[history.Claim]) Fact {
+func won(c history.Observed[history.Claim]) Fact {
 	return noted(c.Index, c.Node, c.At, fmt.Sprintf("won term %d", c.What.Term))
 }
 
@@ -138,7 +138,7 @@ func noted(index int, node string, at time.Duration, did string) Fact {
 }
 
 // elections returns the first claim of each node to each term. A status may repeat what the log said.
-func elections(notes *history.Notes) (all []history.Said[history.Claim]) {
+func elections(notes *history.Notes) (all []history.Observed[history.Claim]) {
 	type reign struct {
 		node string
 		term uint64
@@ -155,8 +155,8 @@ func elections(notes *history.Notes) (all []history.Said[history.Claim]) {
 // electionsIn returns the last elections up to the end of a period: those in it, and the one before them if there is
 // room. If the blamed node won an earlier election and still believed that it led, that one is included too. For a
 // violation that was seen late, it returns the first elections of the period.
-func electionsIn(notes *history.Notes, p period) []history.Said[history.Claim] {
-	all := slices.DeleteFunc(elections(notes), func(c history.Said[history.Claim]) bool { return c.At > p.to })
+func electionsIn(notes *history.Notes, p period) []history.Observed[history.Claim] {
+	all := slices.DeleteFunc(elections(notes), func(c history.Observed[history.Claim]) bool { return c.At > p.to })
 	for p.seenLate && len(all) > mostElections && all[len(all)-1-mostElections].At > p.from {
 		all = all[:len(all)-1]
 	}
@@ -171,7 +171,7 @@ func electionsIn(notes *history.Notes, p period) []history.Said[history.Claim] {
 		if i < first && slices.ContainsFunc(leadership.Reigns(notes), func(r leadership.Reign) bool {
 			return r.Covers(c.Node, p.from)
 		}) {
-			return append([]history.Said[history.Claim]{c}, all[first:]...)
+			return append([]history.Observed[history.Claim]{c}, all[first:]...)
 		}
 		break
 	}
@@ -190,8 +190,8 @@ func faultsIn(notes *history.Notes, p period, leaders []string) []history.Fault 
 		if f.Since() > p.to || f.Healed < p.from-before {
 			continue
 		}
-		score := 2 * max(severity(f.Took, p.nodes), severity(f.Took, leaders))
-		if len(p.nodes) > 0 && severity(f.Took, p.nodes[:1]) == stopped {
+		score := 2 * max(severity(f.Impact, p.nodes), severity(f.Impact, leaders))
+		if len(p.nodes) > 0 && severity(f.Impact, p.nodes[:1]) == stopped {
 			score++
 		}
 		if score > 0 && f.Healed >= p.from {
@@ -220,12 +220,12 @@ const (
 )
 
 // severity returns the worst effect of a fault on any of the nodes.
-func severity(took history.Impact, nodes []string) int {
+func severity(declared history.Impact, nodes []string) int {
 	has := func(n string) bool { return slices.Contains(nodes, n) }
 	switch {
-	case slices.ContainsFunc(slices.Concat(took.Down, impact.Isolated(took.Cut)), has):
+	case slices.ContainsFunc(slices.Concat(declared.Down, impact.Isolated(declared.Cut)), has):
 		return stopped
-	case slices.ContainsFunc(impact.Nodes(took), has):
+	case slices.ContainsFunc(impact.Nodes(declared), has):
 		return impaired
 	}
 	return unaffected

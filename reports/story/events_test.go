@@ -84,14 +84,14 @@ func TestTheLastRestartOfTheMemberThatAnsweredWrongly(t *testing.T) {
 }
 
 func TestTheMemberThatVotedForBothLeaders(t *testing.T) {
-	step := func(what, id string) history.Told { return history.Told{What: what, Term: 2, CandidateID: id} }
+	step := func(what, id string) history.Step { return history.Step{What: what, Term: 2, CandidateID: id} }
 	won := func() *run {
 		r := &run{t: t}
-		r.told(110, "n1", step(history.ToldCandidate, "64")).told(890, "n2", step(history.ToldCandidate, "c8"))
+		r.logged(110, "n1", step(history.StepCandidate, "64")).logged(890, "n2", step(history.StepCandidate, "c8"))
 		return r.claim(120, "n1", 2).ends("power", "n1", 150).claim(920, "n2", 2)
 	}
 	logged := func(first, second string) *run {
-		return won().told(100, "n3", step(history.ToldVote, first)).told(900, "n3", step(history.ToldVote, second))
+		return won().logged(100, "n3", step(history.StepVote, first)).logged(900, "n3", step(history.StepVote, second))
 	}
 	tapped := func(r *run) *run {
 		r.note(0, history.Controller, history.FTap, "", history.Tap{AllVote: true})

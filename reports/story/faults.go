@@ -24,9 +24,9 @@ func FaultSentence(f history.Fault) string {
 		}
 		return fmt.Sprintf("%s at %s and %s by %s.", ended, prose.Seconds(f.Since()), then, prose.Seconds(f.Healed))
 	}
-	if len(f.Took.Upgraded) > 0 {
+	if len(f.Impact.Upgraded) > 0 {
 		return fmt.Sprintf("%s restarted with the version of the upgrade at %s.",
-			nodes(f.Took.Upgraded), prose.Seconds(f.Began))
+			nodes(f.Impact.Upgraded), prose.Seconds(f.Began))
 	}
 	until := " until the end"
 	if f.Healed != history.Never {
@@ -37,22 +37,22 @@ func FaultSentence(f history.Fault) string {
 
 // ending describes how a fault killed processes; it is empty if none was killed.
 func ending(f history.Fault) string {
-	took := f.Took
-	killed := took.Killed
+	impact := f.Impact
+	killed := impact.Killed
 	switch {
 	case len(killed) == 0:
 		return ""
-	case len(took.Stopped) > 0:
+	case len(impact.Stopped) > 0:
 		return nodes(killed) + " stopped gracefully"
 	case replaces(f):
 		return nodes(killed) + " killed for a replacement"
-	case len(took.Erased) > 0:
+	case len(impact.Erased) > 0:
 		return fmt.Sprintf("%s killed and lost synced data (%s)", nodes(killed), quoted(f.F))
-	case len(took.Unsynced) > 0 && diskFailed(f):
+	case len(impact.Unsynced) > 0 && diskFailed(f):
 		return nodes(killed) + " killed after a disk error"
-	case len(took.Unsynced) > 0:
+	case len(impact.Unsynced) > 0:
 		return prose.List(killed) + " lost power" + failpoint(f)
-	case len(took.Disk) > 0 && failpoint(f) != "":
+	case len(impact.Disk) > 0 && failpoint(f) != "":
 		return nodes(killed) + " killed after an error" + failpoint(f)
 	}
 	return nodes(killed) + " killed" + failpoint(f)
@@ -81,47 +81,47 @@ func diskFailed(f history.Fault) bool {
 	var seen struct {
 		Failed []string `json:"disk_failed"`
 	}
-	return json.Unmarshal(f.Evidence, &seen) == nil && len(seen.Failed) == len(f.Took.Down)
+	return json.Unmarshal(f.Evidence, &seen) == nil && len(seen.Failed) == len(f.Impact.Down)
 }
 
 // what describes the impact of a fault.
 func what(f history.Fault) string {
-	took := f.Took
+	impact := f.Impact
 	switch {
-	case len(took.Paused) > 0:
-		return nodes(took.Paused) + " paused"
-	case len(took.Unplugged) > 0:
-		return nodes(took.Unplugged) + " unplugged"
-	case len(took.Down) > 0:
-		return fmt.Sprintf("%s down (%s)", nodes(took.Down), quoted(f.F))
-	case len(took.Cut) > 0:
-		if one, other, ok := sides(took.Cut); ok {
+	case len(impact.Paused) > 0:
+		return nodes(impact.Paused) + " paused"
+	case len(impact.Unplugged) > 0:
+		return nodes(impact.Unplugged) + " unplugged"
+	case len(impact.Down) > 0:
+		return fmt.Sprintf("%s down (%s)", nodes(impact.Down), quoted(f.F))
+	case len(impact.Cut) > 0:
+		if one, other, ok := sides(impact.Cut); ok {
 			return fmt.Sprintf("%s cut off from %s", nodes(one), strings.Join(other, " "))
 		}
-		return "Links were cut (" + links(took.Cut) + ")"
-	case len(took.Reset) > 0:
-		return "A connection was reset (" + links(took.Reset) + ")"
-	case len(took.Lossy) > 0:
-		return "Links lost packets (" + links(took.Lossy) + ")"
-	case len(took.Slow) > 0:
-		return "Links were slow (" + links(took.Slow) + ")"
-	case len(took.Clock) > 0:
-		return prose.List(took.Clock) + " had a wrong clock"
-	case len(took.Frozen) > 0:
+		return "Links were cut (" + links(impact.Cut) + ")"
+	case len(impact.Reset) > 0:
+		return "A connection was reset (" + links(impact.Reset) + ")"
+	case len(impact.Lossy) > 0:
+		return "Links lost packets (" + links(impact.Lossy) + ")"
+	case len(impact.Slow) > 0:
+		return "Links were slow (" + links(impact.Slow) + ")"
+	case len(impact.Clock) > 0:
+		return prose.List(impact.Clock) + " had a wrong clock"
+	case len(impact.Frozen) > 0:
 		return heldGoroutines(f)
-	case len(took.Erring) > 0:
-		return fmt.Sprintf("One disk call of %s failed (%s)", prose.List(took.Erring), quoted(f.F))
-	case len(took.Disk) > 0:
-		return prose.List(took.Disk) + " had a slow disk"
-	case len(took.Garbled) > 0:
-		return "Links garbled packets (" + links(took.Garbled) + ")"
-	case len(took.Stranded) > 0:
-		return nodes(took.Stranded) + " cut off from clients"
-	case len(took.Version) > 0:
-		return prose.List(took.Version) + " ran another version"
-	case took.ReadOnly:
+	case len(impact.Erring) > 0:
+		return fmt.Sprintf("One disk call of %s failed (%s)", prose.List(impact.Erring), quoted(f.F))
+	case len(impact.Disk) > 0:
+		return prose.List(impact.Disk) + " had a slow disk"
+	case len(impact.Garbled) > 0:
+		return "Links garbled packets (" + links(impact.Garbled) + ")"
+	case len(impact.Stranded) > 0:
+		return nodes(impact.Stranded) + " cut off from clients"
+	case len(impact.Version) > 0:
+		return prose.List(impact.Version) + " ran another version"
+	case impact.ReadOnly:
 		return "The cluster refused writes"
-	case took.Idle:
+	case impact.Idle:
 		return "The clients were paused"
 	}
 	return "The fault " + quoted(f.F) + " was active"

@@ -12,9 +12,9 @@ import (
 
 // recorded returns a fault as it is read from a history that does not say how its nodes are down.
 func recorded(t *testing.T, f history.Fault) history.Fault {
-	f.Took = (&run{t: t}).breaks(f.F, 10, 20, f.Took).historyOf(history.Test{
+	f.Impact = (&run{t: t}).breaks(f.F, 10, 20, f.Impact).historyOf(history.Test{
 		Version: 1, Nodes: []string{"n1", "n2", "n3", "n4", "n5"}, Checkers: []string{"linear"},
-	}).Notes().Faults[0].Took
+	}).Notes().Faults[0].Impact
 	return f
 }
 
@@ -55,23 +55,23 @@ func TestFaultSentence(t *testing.T) {
 		"The fault failpoint:stall was active from 1.000 s to 2.000 s.":        {"failpoint:stall", history.Impact{}},
 		"The fault compact was active from 1.000 s to 2.000 s.":                {"compact", history.Impact{}},
 	} {
-		require.Contains(t, FaultSentence(recorded(t, history.Fault{F: f.f, Took: f.impact, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second})), want)
+		require.Contains(t, FaultSentence(recorded(t, history.Fault{F: f.f, Impact: f.impact, Began: time.Second, InForce: time.Second, Healed: 2 * time.Second})), want)
 	}
-	at := history.Fault{F: "failpoint:crash", Took: history.Impact{Down: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second}
+	at := history.Fault{F: "failpoint:crash", Impact: history.Impact{Down: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second}
 	at.Evidence = json.RawMessage(`{"stood_at":{"n1":"before\u001bSave"}}`)
 	require.Equal(t, `n1 was killed at the failpoint "before\x1bSave" at 1.000 s and started again by 2.000 s.`, FaultSentence(recorded(t, at)))
 	at.F = "failpoint-power:torn"
 	require.Contains(t, FaultSentence(recorded(t, at)), `n1 lost power at the failpoint "before`)
-	at.F, at.Took.Disk = "failpoint:error", at.Took.Down
+	at.F, at.Impact.Disk = "failpoint:error", at.Impact.Down
 	require.Contains(t, FaultSentence(recorded(t, at)), `n1 was killed after an error at the failpoint "before`)
 	disk := history.Fault{
-		F: "disk-error:sync", Took: history.Impact{Down: []string{"n1"}, Disk: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second,
+		F: "disk-error:sync", Impact: history.Impact{Down: []string{"n1"}, Disk: []string{"n1"}}, InForce: time.Second, Healed: 2 * time.Second,
 	}
 	disk.Evidence = json.RawMessage(`{"disk_failed":["n1"]}`)
 	require.Equal(t, "n1 was killed after a disk error at 1.000 s and started again by 2.000 s.", FaultSentence(recorded(t, disk)))
 	disk.Evidence = json.RawMessage(`{"disk_failed":null}`)
 	require.Equal(t, "n1 lost power at 1.000 s and started again by 2.000 s.", FaultSentence(recorded(t, disk)), "it had nothing to write")
-	never := history.Fault{F: "pause", Took: history.Impact{Down: []string{"n1"}}, InForce: time.Second, Healed: history.Never}
+	never := history.Fault{F: "pause", Impact: history.Impact{Down: []string{"n1"}}, InForce: time.Second, Healed: history.Never}
 	require.Equal(t, "n1 was paused from 1.000 s until the end.", FaultSentence(recorded(t, never)))
 	never.F = "kill"
 	require.Equal(t, "n1 was killed at 1.000 s.", FaultSentence(recorded(t, never)))
@@ -79,7 +79,7 @@ func TestFaultSentence(t *testing.T) {
 
 func TestAStallThatEndsByItself(t *testing.T) {
 	f := history.Fault{
-		F: "freeze:block", Took: history.Impact{Frozen: []string{"n1"}}, Early: 4 * time.Second,
+		F: "freeze:block", Impact: history.Impact{Frozen: []string{"n1"}}, Early: 4 * time.Second,
 		InForce: time.Second, Healing: 13 * time.Second, Healed: 17 * time.Second,
 	}
 	require.Contains(t, FaultSentence(f), "from 1.000 s to 13.000 s")

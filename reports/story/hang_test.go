@@ -18,7 +18,7 @@ func TestAHangInTheHeadline(t *testing.T) {
 		"": {Lines: []history.RepeatedLine{{Count: 1, Line: "started"}}},
 	} {
 		var s Story
-		s.addHang(&history.Notes{Hangs: []history.Said[history.Hang]{{Node: "n2", What: h}}}, nil)
+		s.addHang(&history.Notes{Hangs: []history.Observed[history.Hang]{{Node: "n2", What: h}}}, nil)
 		require.Equal(t, want, s.Headline)
 	}
 }

@@ -44,7 +44,7 @@ func hazardSentences(notes *history.Notes, at time.Duration, outage bool) (sente
 	}
 	const mostOfAReason = 300
 	lostPower := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return f.Began <= at && len(f.Took.Unsynced) > 0
+		return f.Began <= at && len(f.Impact.Unsynced) > 0
 	})
 	removed := len(removalFacts(notes, 0, at)) > 0
 	changed := changedMembers(notes, at)
@@ -62,7 +62,7 @@ func hazardSentences(notes *history.Notes, at time.Duration, outage bool) (sente
 func changedMembers(notes *history.Notes, at time.Duration) bool {
 	confirmed := len(notes.Memberships) > 0 && notes.Memberships[0].At <= at
 	return confirmed || slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return f.Began <= at && len(f.Took.Erased) > 0
+		return f.Began <= at && len(f.Impact.Erased) > 0
 	})
 }
 

@@ -14,26 +14,26 @@ func TestAHazardComesFirstOnlyIfItCanBeTheCause(t *testing.T) {
 		Test: &history.Test{Nodes: []string{"n1", "n2", "n3"}, Hazards: []history.Hazard{
 			{Setting: "cleanup", Value: "true", Reason: "voters go", NeedsRemoval: true, OnlyOutages: true},
 		}},
-		Voters: []history.Said[history.Members]{
+		Voters: []history.Observed[history.Members]{
 			{At: 2 * time.Second, What: history.Members{Nodes: []string{"n1", "n3"}}},
 			{At: 4 * time.Second, What: history.Members{Nodes: []string{"n1", "n2", "n3"}}},
 		},
 	}
-	told := func(class Class, at time.Duration) string {
+	logged := func(class Class, at time.Duration) string {
 		s := &Story{Class: class, Headline: "Found.", From: at, At: at}
 		s.addHazards(notes)
 		return s.Headline + s.Chain()
 	}
-	require.Regexp(t, `^The servers ran with cleanup=true: voters go. Found.*removed n2 .* at 2.*back at 4`, told(NoRecovery, 5*time.Second))
-	require.Equal(t, "Found.", told(NoRecovery, time.Second))
-	require.Equal(t, "Found.", told(StaleRead, 5*time.Second))
+	require.Regexp(t, `^The servers ran with cleanup=true: voters go. Found.*removed n2 .* at 2.*back at 4`, logged(NoRecovery, 5*time.Second))
+	require.Equal(t, "Found.", logged(NoRecovery, time.Second))
+	require.Equal(t, "Found.", logged(StaleRead, 5*time.Second))
 }
 
 func TestAHazardOfMemberChangesNeedsOne(t *testing.T) {
 	test := &history.Test{Hazards: []history.Hazard{{Setting: "check", Value: "false", NeedsMemberChange: true}}}
-	erased := history.Fault{Began: 2 * time.Second, Took: history.Impact{Erased: []string{"n2"}}}
+	erased := history.Fault{Began: 2 * time.Second, Impact: history.Impact{Erased: []string{"n2"}}}
 	for name, notes := range map[string]*history.Notes{
-		"confirmed":   {Test: test, Memberships: []history.Said[history.Members]{{At: 2 * time.Second}}},
+		"confirmed":   {Test: test, Memberships: []history.Observed[history.Members]{{At: 2 * time.Second}}},
 		"unconfirmed": {Test: test, Faults: []history.Fault{erased}},
 	} {
 		require.Empty(t, hazardSentences(notes, time.Second, true), name)

@@ -32,11 +32,11 @@ func (s *Story) addLasting(notes *history.Notes, nodes []string) {
 
 // mayLast reports whether a healed fault may still affect some nodes. That is ruled out only for a fault that delayed
 // other nodes, and led to no election.
-func mayLast(f history.Fault, nodes []string, won []history.Said[history.Claim]) bool {
-	t := f.Took
+func mayLast(f history.Fault, nodes []string, won []history.Observed[history.Claim]) bool {
+	t := f.Impact
 	changesState := t.Past || len(slices.Concat(t.Killed, t.Erased, t.Disk, t.Clock, t.Version)) > 0
 	elsewhere := len(nodes) > 0 && len(impact.Nodes(t)) > 0 && severity(t, nodes) == unaffected
-	return changesState || !elsewhere || slices.ContainsFunc(won, func(c history.Said[history.Claim]) bool {
+	return changesState || !elsewhere || slices.ContainsFunc(won, func(c history.Observed[history.Claim]) bool {
 		return c.At >= f.Began && c.At-before <= f.Healed
 	})
 }

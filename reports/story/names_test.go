@@ -18,7 +18,7 @@ func powerFailure(index int, at time.Duration, node string, paths ...string) his
 	return history.Fault{
 		Evidence: evidence,
 		Index:    index, Began: at, InForce: at, Healing: at + time.Second, Healed: at + time.Second,
-		Took: history.Impact{Down: nodes, Killed: nodes, Unsynced: nodes},
+		Impact: history.Impact{Down: nodes, Killed: nodes, Unsynced: nodes},
 	}
 }
 

@@ -22,7 +22,7 @@ func (s *Story) addOrigin(h *history.History, f checking.Finding, p period) peri
 		return s.addOutage(h, f, p)
 	case is(checking.NoRestart):
 		for _, crash := range slices.Backward(h.Notes().Faults) {
-			if len(f.Nodes) > 0 && crash.Since() <= f.From && slices.Contains(crash.Took.Killed, f.Nodes[0]) {
+			if len(f.Nodes) > 0 && crash.Since() <= f.From && slices.Contains(crash.Impact.Killed, f.Nodes[0]) {
 				s.add(faultFact(crash)) // it left the files from which the node cannot start
 				break
 			}
@@ -55,8 +55,8 @@ func votersOf(notes *history.Notes, f checking.Finding) (voters []string) {
 		return nil
 	}
 	winner := f.Nodes[0]
-	for _, t := range notes.Told {
-		if t.What.What == history.ToldVote && t.What.Term == f.Term && cmp.Or(t.What.For, winner) == winner {
+	for _, t := range notes.LoggedSteps {
+		if t.What.What == history.StepVote && t.What.Term == f.Term && cmp.Or(t.What.For, winner) == winner {
 			voters = append(voters, t.Node, winner)
 		}
 	}
@@ -73,7 +73,7 @@ func firstCrash(notes *history.Notes, p period) (crash history.Fault, ok bool) {
 	involved := func(node string) bool { return slices.Contains(p.nodes, node) }
 	for _, f := range notes.Faults {
 		switch {
-		case f.Since() > p.to || f.Healed < p.from || !slices.ContainsFunc(f.Took.Killed, involved):
+		case f.Since() > p.to || f.Healed < p.from || !slices.ContainsFunc(f.Impact.Killed, involved):
 		case losesData(f):
 			return f, true
 		case !ok:
@@ -83,7 +83,7 @@ func firstCrash(notes *history.Notes, p period) (crash history.Fault, ok bool) {
 	return crash, ok
 }
 
-func losesData(f history.Fault) bool { return len(f.Took.Unsynced)+len(f.Took.Erased) > 0 }
+func losesData(f history.Fault) bool { return len(f.Impact.Unsynced)+len(f.Impact.Erased) > 0 }
 
 // writtenBack is the age at which a power failure no longer loses unsynced data.
 const writtenBack = 30 * time.Second
@@ -99,8 +99,8 @@ func (s *Story) addLoss(h *history.History, f checking.Finding, p period) period
 	cut := slices.IndexFunc(notes.Faults, func(f history.Fault) bool {
 		unreached := 0
 		for _, member := range notes.MembersAt(write.End()) {
-			if slices.Contains(f.Took.Cut, history.Link{From: node, To: member}) ||
-				slices.Contains(f.Took.Cut, history.Link{From: member, To: node}) {
+			if slices.Contains(f.Impact.Cut, history.Link{From: node, To: member}) ||
+				slices.Contains(f.Impact.Cut, history.Link{From: member, To: node}) {
 				unreached++
 			}
 		}
@@ -124,7 +124,7 @@ func (s *Story) addLoss(h *history.History, f checking.Finding, p period) period
 	if cut < 0 {
 		// With asynchronous replication, it is enough that the node or its successor was slow or away at the time.
 		for _, fault := range notes.Faults {
-			if fault.Since() <= write.End() && fault.Healed >= write.End() && severity(fault.Took, p.nodes) > unaffected {
+			if fault.Since() <= write.End() && fault.Healed >= write.End() && severity(fault.Impact, p.nodes) > unaffected {
 				s.add(faultFact(fault))
 				break
 			}

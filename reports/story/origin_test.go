@@ -63,7 +63,7 @@ func storyOfLoss(r *run) *Story {
 func TestAnUnsavedVoteBlamesOnlyVoters(t *testing.T) {
 	logged := func(term uint64, candidate string) func(*run) {
 		return func(r *run) {
-			r.note(90, history.Observer, history.FTold, "n2", history.Told{What: history.ToldVote, Term: term, For: candidate})
+			r.note(90, history.Observer, history.FStep, "n2", history.Step{What: history.StepVote, Term: term, For: candidate})
 		}
 	}
 	sent := func(r *run) {

@@ -67,9 +67,9 @@ func caughtAmong(nodes []string, f history.Fault) (caught []string, places []pla
 
 // failpoint names the failpoints at which a fault killed nodes.
 func failpoint(f history.Fault) string {
-	caught, places := caughtAmong(f.Took.Down, f)
+	caught, places := caughtAmong(f.Impact.Down, f)
 	at := atFailpoints(places)
-	if at == "" || len(caught) == len(f.Took.Down) {
+	if at == "" || len(caught) == len(f.Impact.Down) {
 		return at
 	}
 	return " (" + prose.List(caught) + at + ")"
@@ -77,10 +77,10 @@ func failpoint(f history.Fault) string {
 
 // heldGoroutines describes a fault that held goroutines, with their failpoints if they are known.
 func heldGoroutines(f history.Fault) string {
-	caught, places := caughtAmong(f.Took.Frozen, f)
+	caught, places := caughtAmong(f.Impact.Frozen, f)
 	switch len(places) {
 	case 0:
-		caught = f.Took.Frozen
+		caught = f.Impact.Frozen
 	case 1:
 		return "A goroutine of " + caught[0] + " was held" + atFailpoints(places)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestFailpointsAreNamed(t *testing.T) {
-	f := history.Fault{Took: history.Impact{Frozen: []string{"n1", "n2"}}}
+	f := history.Fault{Impact: history.Impact{Frozen: []string{"n1", "n2"}}}
 	for evidence, want := range map[string]string{
 		`{}`:                       `Some goroutines of n1 and n2 were held`,
 		`{"held_at":{"n2":["a"]}}`: `A goroutine of n2 was held at the failpoint "a"`,
@@ -20,7 +20,7 @@ func TestFailpointsAreNamed(t *testing.T) {
 		require.Equal(t, want, what(f))
 	}
 
-	f.Took = history.Impact{Down: []string{"n1", "n2"}, Killed: []string{"n1", "n2"}}
+	f.Impact = history.Impact{Down: []string{"n1", "n2"}, Killed: []string{"n1", "n2"}}
 	f.Evidence = []byte(`{"stood_at":{"n2":"a"}}`)
 	require.Equal(t, `n1 and n2 were killed (n2 at the failpoint "a")`, ending(f))
 }

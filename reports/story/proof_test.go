@@ -62,8 +62,8 @@ func requireFromProof(t *testing.T, h *history.History, results []checking.Resul
 	require.True(t, slices.ContainsFunc(old.Facts, func(f Fact) bool { return f.Culprit }), old.Lines())
 }
 
-func (r *run) told(at int, node string, what history.Told) *run {
-	return r.note(at, history.Observer, history.FTold, node, what)
+func (r *run) logged(at int, node string, what history.Step) *run {
+	return r.note(at, history.Observer, history.FStep, node, what)
 }
 
 func TestContext(t *testing.T) {
@@ -71,11 +71,11 @@ func TestContext(t *testing.T) {
 	stale := func(r *run) *run {
 		return r.write("n1", 10, 20, "1").write("n1", 30, 40, "2").read("n2", 500, 510, "1")
 	}
-	candidate := func(index uint64) history.Told {
-		return history.Told{What: history.ToldCandidate, Term: 2, LastIndex: index, LastTerm: 1}
+	candidate := func(index uint64) history.Step {
+		return history.Step{What: history.StepCandidate, Term: 2, LastIndex: index, LastTerm: 1}
 	}
-	vote := func(candidate string, index uint64) history.Told {
-		return history.Told{What: history.ToldVote, Term: 2, For: candidate, LastIndex: index, LastTerm: 1}
+	vote := func(candidate string, index uint64) history.Step {
+		return history.Step{What: history.StepVote, Term: 2, For: candidate, LastIndex: index, LastTerm: 1}
 	}
 	hash := func(r *run, at int, node, hash string) *run {
 		return r.note(at, history.Observer, history.FStatus, node, history.Status{Role: "follower", Term: 1, Applied: 7, Hash: hash})
@@ -99,19 +99,19 @@ func TestContext(t *testing.T) {
 			"n2 was paused", "No fault",
 		},
 		"a voter that is ahead": {
-			stale(r()).told(100, "n2", candidate(3)).told(110, "n3", vote("n2", 4)).claim(120, "n2", 2).breaks("pause", 200, 300, down),
+			stale(r()).logged(100, "n2", candidate(3)).logged(110, "n3", vote("n2", 4)).claim(120, "n2", 2).breaks("pause", 200, 300, down),
 			"n2 won term 2 with a log that was behind that of its voter n3", "paused",
 		},
 		"a voter that is not ahead": {
-			stale(r()).told(100, "n2", candidate(4)).told(110, "n3", vote("n2", 4)).claim(120, "n2", 2), "n2 won term 2", "Before that",
+			stale(r()).logged(100, "n2", candidate(4)).logged(110, "n3", vote("n2", 4)).claim(120, "n2", 2), "n2 won term 2", "Before that",
 		},
 		"a winner that lacks committed entries": {
 			stale(r()).note(50, history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 1, Commit: 4}).
-				told(100, "n2", candidate(3)).claim(120, "n2", 2), "lacked entries which n1 had committed", "voter",
+				logged(100, "n2", candidate(3)).claim(120, "n2", 2), "lacked entries which n1 had committed", "voter",
 		},
 		"logs that are not recorded": {
 			stale(r()).note(50, history.Observer, history.FStatus, "n1", history.Status{Role: "leader", Term: 1, Commit: 4}).
-				told(100, "n2", history.Told{What: history.ToldCandidate, Term: 2}).claim(120, "n2", 2), "n2 won term 2", "Before that",
+				logged(100, "n2", history.Step{What: history.StepCandidate, Term: 2}).claim(120, "n2", 2), "n2 won term 2", "Before that",
 		},
 		"a term that fell": {stale(r()).status(50, "n2", "follower", 14).status(300, "n2", "follower", 10), "n2 fell from term 14 to term 10", "voted"},
 		"a term that fell with an erased disk": {
@@ -134,13 +134,13 @@ func TestContext(t *testing.T) {
 			"Stale read: ", "ost write",
 		},
 		"two votes": {
-			r().told(10, "n3", vote("n1", 1)).claim(20, "n1", 2).told(30, "n3", vote("n2", 1)).claim(40, "n2", 2), "n3 voted for both", "fell",
+			r().logged(10, "n3", vote("n1", 1)).claim(20, "n1", 2).logged(30, "n3", vote("n2", 1)).claim(40, "n2", 2), "n3 voted for both", "fell",
 		},
 		"a candidate that votes for its rival": {
-			r().told(5, "n1", candidate(1)).told(10, "n1", vote("n2", 1)).claim(20, "n1", 2).claim(40, "n2", 2), "n1 voted for both", "fell",
+			r().logged(5, "n1", candidate(1)).logged(10, "n1", vote("n2", 1)).claim(20, "n1", 2).claim(40, "n2", 2), "n1 voted for both", "fell",
 		},
 		"one vote, logged twice": {
-			r().told(10, "n3", vote("n1", 1)).claim(20, "n1", 2).told(30, "n3", vote("n1", 1)).claim(40, "n2", 2), "both won", "voted",
+			r().logged(10, "n3", vote("n1", 1)).claim(20, "n1", 2).logged(30, "n3", vote("n1", 1)).claim(40, "n2", 2), "both won", "voted",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -86,7 +86,7 @@ func (r *run) breaks(family string, from, to int, impact history.Impact) *run {
 	}
 	id := r.fault
 	r.fault++
-	event(from-1, history.Invoke, family, history.FaultEvent{ID: id, Lane: "x", Fault: json.RawMessage(`{"family":"x"}`), Takes: &impact})
+	event(from-1, history.Invoke, family, history.FaultEvent{ID: id, Stream: "x", Fault: json.RawMessage(`{"family":"x"}`), DeclaredImpact: &impact})
 	event(from, history.OK, family, history.FaultEvent{ID: id, Evidence: json.RawMessage(`{"seen":1}`)})
 	event(to, history.Invoke, history.FHeal, history.FaultEvent{ID: id})
 	event(to, history.OK, history.FHeal, history.FaultEvent{ID: id})
@@ -351,9 +351,9 @@ func TestViolationWithoutFaults(t *testing.T) {
 }
 
 func TestADeletedKeyThatReturnsWithASnapshot(t *testing.T) {
-	installed := history.Told{What: history.ToldInstalledSnapshot}
+	installed := history.Step{What: history.StepInstalledSnapshot}
 	h := (&run{t: t}).write("n1", 10, 20, "1").call("n1", "delete", "k", 30, 40, history.OK, "null", "null").
-		note(50, history.Observer, history.FTold, "n2", installed).note(60, history.Observer, history.FTold, "n3", installed).
+		note(50, history.Observer, history.FStep, "n2", installed).note(60, history.Observer, history.FStep, "n3", installed).
 		read("n2", 70, 80, "1").read("n1", 90, 100, "null").history([]string{"linear"})
 	results, err := checkers.Default().Run(t.Context(), h, []string{"linear"}, checking.DefaultOptions())
 	require.NoError(t, err)

@@ -19,26 +19,26 @@ type indexRange struct{ from, to uint64 }
 // v0.4.1, verifier/store.go). That server then reports a false corruption, and if it leads, so do all others. A failure
 // therefore counts only for a range of the log in which no server has done either.
 func (t *Target) Alarm(line []byte) (what string, ok bool) {
-	var said struct {
+	var decoded struct {
 		Message              string `json:"@message"`
 		Module               string `json:"@module"`
 		From, To             uint64
 		Snapshot             uint64 `json:"last-index"`
 		RangeStart, RangeEnd uint64
 	}
-	if !aboutTheLog.Match(line) || json.Unmarshal(line, &said) != nil || !strings.Contains(said.Module, ".raft") {
+	if !aboutTheLog.Match(line) || json.Unmarshal(line, &decoded) != nil || !strings.Contains(decoded.Module, ".raft") {
 		return "", false
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case said.Message == "clearing log suffix":
-		t.rewritten = append(t.rewritten, indexRange{said.From, said.To})
-	case said.Message == "snapshot restore progress":
-		t.rewritten = append(t.rewritten, indexRange{said.Snapshot, said.Snapshot})
-	case strings.HasPrefix(said.Message, "verification checksum FAILED") &&
+	case decoded.Message == "clearing log suffix":
+		t.rewritten = append(t.rewritten, indexRange{decoded.From, decoded.To})
+	case decoded.Message == "snapshot restore progress":
+		t.rewritten = append(t.rewritten, indexRange{decoded.Snapshot, decoded.Snapshot})
+	case strings.HasPrefix(decoded.Message, "verification checksum FAILED") &&
 		!slices.ContainsFunc(t.rewritten, func(r indexRange) bool {
-			return r.from <= said.RangeEnd && said.RangeStart <= r.to
+			return r.from <= decoded.RangeEnd && decoded.RangeStart <= r.to
 		}):
 		return "corruption", true
 	}

@@ -65,11 +65,11 @@ func (t *Target) Reserve(ctx context.Context, n node.Node, key, owner string) (h
 	case held.Key != "":
 		return string(held.Value), err
 	}
-	said, err := c.send(ctx, "/v1/session/create",
+	output, err := c.send(ctx, "/v1/session/create",
 		`{"Name": "sunder", "TTL": "60s", "Behavior": "delete", "LockDelay": "0s", "NodeChecks": []}`)
 	var session struct{ ID string }
 	if err == nil {
-		err = json.Unmarshal(said, &session)
+		err = json.Unmarshal(output, &session)
 	}
 	if err == nil {
 		_, err = c.put(ctx, path(key)+"?acquire="+url.QueryEscape(session.ID), owner)

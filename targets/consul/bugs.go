@@ -14,7 +14,7 @@ const (
 )
 
 // Bugs returns the bugs that can be planted in Consul. Each is modelled on a past Consul bug or a known pitfall of
-// Raft. A default run should find each, unless its Hunt field names the workload that it needs, or it is marked
+// Raft. A default run should find each, unless its ReproduceWith names the workload that it needs, or it is marked
 // NotByDefault.
 //
 // Each edit calls sunderSwitch only where the correct code would do something else, because the call also reports that

@@ -32,7 +32,7 @@ func serverBugs() []target.Bug {
 		{
 			Name: "consul-session-not-renewed", Layer: "server", Source: "hashicorp/consul#912",
 			About: "sessions expire after their first TTL, even if clients renew them", Property: "lease",
-			Hunt: "--workload lease",
+			ReproduceWith: "--workload lease",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/session_ttl.go",
 				Old: "	ttl = ttl * structs.SessionTTLMultiplier\n",

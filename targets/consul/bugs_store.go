@@ -10,7 +10,7 @@ func storeBugs() []target.Bug {
 	return []target.Bug{
 		{
 			Name: "consul-check-session-any", Layer: "store", Source: "Consul's API, /v1/txn: check-session",
-			About: "check-session passes if any session holds the key", Property: "tree", Hunt: "--workload tree",
+			About: "check-session passes if any session holds the key", Property: "tree", ReproduceWith: "--workload tree",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/state/kvs.go",
 				Old: "	if e.Session != session {\n",
@@ -20,7 +20,7 @@ func storeBugs() []target.Bug {
 		{
 			Name: "consul-tombstone-missing", Layer: "store", Source: "Consul's blocking queries: a delete raises the index",
 			About: "a delete leaves no tombstone, so the index of a listing decreases", Property: "tree",
-			Hunt: "--workload tree",
+			ReproduceWith: "--workload tree",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/state/kvs.go",
 				Old: "	// Create a tombstone.\n",
@@ -30,7 +30,7 @@ func storeBugs() []target.Bug {
 		},
 		{
 			Name: "consul-txn-half", Layer: "store", Source: "Consul's API, /v1/txn: all or nothing",
-			About: "a failed transaction keeps its earlier writes", Property: "cycles", Hunt: "--workload append",
+			About: "a failed transaction keeps its earlier writes", Property: "cycles", ReproduceWith: "--workload append",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/state/txn.go",
 				Old: "	results, errors := s.txnDispatch(tx, idx, ops)\n	if len(errors) > 0 {\n" +
@@ -42,7 +42,7 @@ func storeBugs() []target.Bug {
 		},
 		{
 			Name: "consul-wait-misses", Layer: "store", Source: "hashicorp/consul#1626",
-			About: "a blocking query is not woken when its key changes", Property: "wakeup", Hunt: "--workload wait",
+			About: "a blocking query is not woken when its key changes", Property: "wakeup", ReproduceWith: "--workload wait",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/state/kvs.go",
 				Old: "	ws.Add(watchCh)\n	if entry != nil {\n		return idx, entry.(*structs.DirEntry), nil\n",

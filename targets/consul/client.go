@@ -189,11 +189,11 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 
 // put sends a PUT and parses its boolean response.
 func (c *Client) put(ctx context.Context, path, value string) (bool, error) {
-	said, err := c.send(ctx, path, value)
+	output, err := c.send(ctx, path, value)
 	if err != nil {
 		return false, err
 	}
-	return strconv.ParseBool(strings.TrimSpace(string(said)))
+	return strconv.ParseBool(strings.TrimSpace(string(output)))
 }
 
 // send sends a PUT and returns the response body.
@@ -209,8 +209,8 @@ func (c *Client) request(ctx context.Context, method, path, body string) ([]byte
 	if len(body) > maxValueBytes { // otherwise the server closes the connection mid-body, and its response is lost
 		r.Header.Set("Expect", "100-continue")
 	}
-	said, _, err := do(c.http, r)
-	return said, err
+	output, _, err := do(c.http, r)
+	return output, err
 }
 
 // get decodes a JSON response into answer, which it leaves unchanged for a missing key.
@@ -219,11 +219,11 @@ func get(ctx context.Context, c *http.Client, addr, path string, answer any) (in
 	if err != nil {
 		return 0, err
 	}
-	said, index, err := do(c, r)
-	if err != nil || said == nil {
+	output, index, err := do(c, r)
+	if err != nil || output == nil {
 		return index, err
 	}
-	if err := json.Unmarshal(said, answer); err != nil {
+	if err := json.Unmarshal(output, answer); err != nil {
 		return 0, fmt.Errorf("answer of GET %s: %w", path, err)
 	}
 	return index, nil
@@ -233,13 +233,13 @@ func get(ctx context.Context, c *http.Client, addr, path string, answer any) (in
 const maxAnswer = 64 << 20
 
 // do sends one request. It returns a nil body for a missing key.
-func do(c *http.Client, r *http.Request) (said []byte, index uint64, err error) {
+func do(c *http.Client, r *http.Request) (output []byte, index uint64, err error) {
 	response, err := target.DoHTTP(c, r)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer response.Body.Close()
-	said, err = io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	output, err = io.ReadAll(io.LimitReader(response.Body, maxAnswer))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -250,9 +250,9 @@ func do(c *http.Client, r *http.Request) (said []byte, index uint64, err error) 
 	}
 	switch {
 	case response.StatusCode == http.StatusOK:
-		return said, index, nil
+		return output, index, nil
 	case response.StatusCode == http.StatusNotFound && r.Method == http.MethodGet && index > 0:
 		return nil, index, nil
 	}
-	return nil, 0, classify(response.StatusCode, strings.TrimSpace(string(said)))
+	return nil, 0, classify(response.StatusCode, strings.TrimSpace(string(output)))
 }

@@ -183,25 +183,25 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-func TestTell(t *testing.T) {
+func TestParseStep(t *testing.T) {
 	const entering = `{"@message":"entering candidate state","@module":"agent.server.raft","node":{},"term":7}`
-	candidate := history.Told{What: history.ToldCandidate, Term: 7}
+	candidate := history.Step{What: history.StepCandidate, Term: 7}
 	for _, c := range []struct {
 		version, line string
-		want          history.Told
+		want          history.Step
 	}{
 		{"v1.16.3", entering, candidate},
-		{DefaultVersion, entering, history.Told{What: history.ToldPreCandidate}},
+		{DefaultVersion, entering, history.Step{What: history.StepPreCandidate}},
 		{DefaultVersion, `{"@message":"pre-vote successful, starting election","@module":"agent.server.raft","term":7}`, candidate},
-		{DefaultVersion, `{"@message":"Installed remote snapshot","@module":"agent.server.raft"}`, history.Told{What: history.ToldInstalledSnapshot}},
-		{DefaultVersion, `{"@message":"installing snapshot on","@module":"agent.server.raft"}`, history.Told{What: history.ToldSendsSnapshot}},
-		{"v1.16.3", `{"@message":"entering candidate state","@module":"agent.http","term":7}`, history.Told{}},
-		{"v1.16.3", `entering candidate state: term=7`, history.Told{}},
+		{DefaultVersion, `{"@message":"Installed remote snapshot","@module":"agent.server.raft"}`, history.Step{What: history.StepInstalledSnapshot}},
+		{DefaultVersion, `{"@message":"installing snapshot on","@module":"agent.server.raft"}`, history.Step{What: history.StepSendsSnapshot}},
+		{"v1.16.3", `{"@message":"entering candidate state","@module":"agent.http","term":7}`, history.Step{}},
+		{"v1.16.3", `entering candidate state: term=7`, history.Step{}},
 	} {
 		target, err := New(c.version, "", nil)
 		require.NoError(t, err)
-		told, ok := target.Tell([]byte(c.line))
-		require.Equal(t, c.want, told, c.line)
+		step, ok := target.ParseStep([]byte(c.line))
+		require.Equal(t, c.want, step, c.line)
 		require.Equal(t, c.want.What != "", ok, c.line)
 	}
 }

@@ -93,19 +93,19 @@ func (c *Client) createSession(ctx context.Context, s sessionRequest) (string, e
 	if err != nil {
 		return "", fmt.Errorf("request for a session: %w", err)
 	}
-	said, err := c.send(ctx, "/v1/session/create", string(body))
+	output, err := c.send(ctx, "/v1/session/create", string(body))
 	if err != nil && strings.Contains(err.Error(), "Missing node registration") {
 		// The catalog requires an address. Nothing connects to it.
 		if _, err := c.send(ctx, "/v1/catalog/register", `{"Node":"`+sessionNode+`","Address":"127.0.0.1"}`); err != nil {
 			return "", fmt.Errorf("register node %s: %w", sessionNode, err)
 		}
-		said, err = c.send(ctx, "/v1/session/create", string(body))
+		output, err = c.send(ctx, "/v1/session/create", string(body))
 	}
 	if err != nil {
 		return "", err
 	}
 	var made struct{ ID string }
-	if err := json.Unmarshal(said, &made); err != nil || made.ID == "" {
+	if err := json.Unmarshal(output, &made); err != nil || made.ID == "" {
 		return "", fmt.Errorf("answer to /v1/session/create: %w", errors.Join(err, errors.New("it names no session")))
 	}
 	return made.ID, nil

@@ -42,16 +42,16 @@ func TestLeasesOfSessions(t *testing.T) {
 		"not seen":  {"revoke", map[string]string{"/v1/kv/k": "500 rpc error"}, true, "", "rpc error"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			said, ok := s.says[r.URL.Path]
+			message, ok := s.says[r.URL.Path]
 			if !ok {
-				said = "500 not asked for"
+				message = "500 not asked for"
 			}
 			w.Header().Set("X-Consul-Index", "7")
-			if code, text, failed := strings.Cut(said, " "); failed {
+			if code, text, failed := strings.Cut(message, " "); failed {
 				w.WriteHeader(map[string]int{"500": http.StatusInternalServerError, "404": http.StatusNotFound}[code])
-				said = text
+				message = text
 			}
-			fmt.Fprint(w, said)
+			fmt.Fprint(w, message)
 		}))
 		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: &sessionIDs{}}
 		var err error

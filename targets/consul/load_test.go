@@ -39,7 +39,7 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 	writer := func(source string) string { return "\n  w: {image: busybox, volumes: ['" + source + ":/out']}" }
 	members := compose + mounting("a", "./a:/consul/config") + mounting("b", "./b:/consul/config")
 	// files has a name and a text for each, and one whose name begins with + is not given. said is a pattern.
-	for name, c := range map[string]struct{ files, tested, said string }{
+	for name, c := range map[string]struct{ files, tested, printed string }{
 		"order of names":  {unit + "-config-dir=/c" + file("b.hcl", 2) + file("a.hcl", 1), "2", "^$"},
 		"order of flags":  {unit + "-config-file=/c/b.hcl -config-file=/c/a.hcl" + file("a.hcl", 1) + file("b.hcl", 2), "1", "^$"},
 		"no flag":         {unit + file("a.hcl", 1), "", "a.hcl is not tested"},
@@ -126,12 +126,12 @@ func TestOnlyWhatTheAgentLoadsIsTested(t *testing.T) {
 			err := target.deploy(o)
 			if c.tested == "refused" {
 				require.Error(t, err)
-				require.Regexp(t, c.said, err.Error())
+				require.Regexp(t, c.printed, err.Error())
 				return
 			}
 			require.NoError(t, err)
 			require.Equal(t, c.tested, target.given.Text("raft_trailing_logs"))
-			require.Regexp(t, c.said, strings.Join(target.user.warnings, "|"))
+			require.Regexp(t, c.printed, strings.Join(target.user.warnings, "|"))
 		})
 	}
 }

@@ -26,48 +26,48 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	if !bytes.Contains(line, []byte(`"election won"`)) {
 		return 0, false
 	}
-	var said struct {
+	var decoded struct {
 		Message string `json:"@message"`
 		Module  string `json:"@module"`
 		Term    uint64 `json:"term"`
 	}
-	if json.Unmarshal(line, &said) != nil || said.Message != "election won" || said.Term == 0 ||
-		!strings.HasSuffix(said.Module, ".raft") {
+	if json.Unmarshal(line, &decoded) != nil || decoded.Message != "election won" || decoded.Term == 0 ||
+		!strings.HasSuffix(decoded.Module, ".raft") {
 		return 0, false
 	}
-	return said.Term, true
+	return decoded.Term, true
 }
 
 // logEvents maps hashicorp/raft's log messages to protocol events (raft.go; in lower case since v1.3).
 var logEvents = map[string]string{
-	"entering candidate state":  history.ToldCandidate,
-	"entering follower state":   history.ToldFollower,
-	"installed remote snapshot": history.ToldInstalledSnapshot,
+	"entering candidate state":  history.StepCandidate,
+	"entering follower state":   history.StepFollower,
+	"installed remote snapshot": history.StepInstalledSnapshot,
 }
 
-// Tells implements [target.StepParser].
-func (t *Target) Tells() []string { return slices.Sorted(maps.Values(logEvents)) }
+// StepKinds implements [target.StepParser].
+func (t *Target) StepKinds() []string { return slices.Sorted(maps.Values(logEvents)) }
 
-// Tell implements [target.StepParser]. hashicorp/raft does not log votes.
-func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
-	var said struct {
+// ParseStep implements [target.StepParser]. hashicorp/raft does not log votes.
+func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
+	var decoded struct {
 		Message string `json:"@message"`
 		Module  string `json:"@module"`
 		Term    uint64 `json:"term"`
 	}
-	if json.Unmarshal(line, &said) != nil || !strings.HasSuffix(said.Module, ".raft") {
-		return told, false
+	if json.Unmarshal(line, &decoded) != nil || !strings.HasSuffix(decoded.Module, ".raft") {
+		return step, false
 	}
-	told = history.Told{What: logEvents[strings.ToLower(said.Message)], Term: said.Term}
+	step = history.Step{What: logEvents[strings.ToLower(decoded.Message)], Term: decoded.Term}
 	switch {
-	case said.Message == "pre-vote successful, starting election":
-		told.What = history.ToldCandidate
-	case said.Message == "installing snapshot on": // older releases do not log it, so Tells does not promise it
-		told.What = history.ToldSendsSnapshot
-	case told.What == history.ToldCandidate && t.preVotes(): // logged before the pre-vote, so the term may never start
-		told = history.Told{What: history.ToldPreCandidate}
+	case decoded.Message == "pre-vote successful, starting election":
+		step.What = history.StepCandidate
+	case decoded.Message == "installing snapshot on": // older releases do not log it, so StepKinds leaves it out
+		step.What = history.StepSendsSnapshot
+	case step.What == history.StepCandidate && t.preVotes(): // logged before the pre-vote, so the term may never start
+		step = history.Step{What: history.StepPreCandidate}
 	}
-	return told, told.What != ""
+	return step, step.What != ""
 }
 
 // preVotes reports whether some server of the run may hold a pre-vote before it stands for election.

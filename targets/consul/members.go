@@ -99,11 +99,11 @@ func (t *Target) forgotten(id string, m node.Member) bool {
 
 // peer returns the Raft peer at m's address, or nil. The asked server forwards the query to the leader.
 func (t *Target) peer(ctx context.Context, asked node.Node, m node.Member) (*peer, error) {
-	var said struct{ Servers []peer }
-	if _, err := get(ctx, t.status, asked.Addr(portHTTP), "/v1/operator/raft/configuration", &said); err != nil {
+	var decoded struct{ Servers []peer }
+	if _, err := get(ctx, t.status, asked.Addr(portHTTP), "/v1/operator/raft/configuration", &decoded); err != nil {
 		return nil, fmt.Errorf("list peers: %w", err)
 	}
-	for _, p := range said.Servers {
+	for _, p := range decoded.Servers {
 		if p.Address == m.Addr[portRPC] {
 			return &p, nil
 		}

@@ -102,8 +102,8 @@ func (t *Target) exchange(
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		said, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // a partial body will do for the error
-		err := fmt.Errorf("%s: %q", response.Status, said)
+		output, _ := io.ReadAll(io.LimitReader(response.Body, 200)) // a partial body will do for the error
+		err := fmt.Errorf("%s: %q", response.Status, output)
 		if response.StatusCode == http.StatusNotFound || response.StatusCode == http.StatusMethodNotAllowed {
 			return fmt.Errorf("%w: %w", err, target.ErrNotApplied) // versions before 1.15 do not have it
 		}

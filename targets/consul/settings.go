@@ -82,11 +82,11 @@ var dataError = regexp.MustCompile(`(?i)bolt|corrupt|checksum|keyring|snapshots|
 // error. Without a user's deployment, a rejection is sunder's mistake.
 func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
 	if t.ownFile && bytes.Contains(line, []byte(`"@message":"Error starting agent"`)) {
-		var said struct{ Error string }
-		if json.Unmarshal(line, &said) != nil {
+		var decoded struct{ Error string }
+		if json.Unmarshal(line, &decoded) != nil {
 			return "", false
 		}
-		return said.Error, !deploy.IsMachineError(said.Error) && !dataError.MatchString(said.Error)
+		return decoded.Error, !deploy.IsMachineError(decoded.Error) && !dataError.MatchString(decoded.Error)
 	}
 	isError := bytes.HasPrefix(line, []byte("==> ")) && !announcement.Match(line)
 	isPart := bytes.HasPrefix(bytes.TrimSpace(line), []byte("* "))

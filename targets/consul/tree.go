@@ -100,7 +100,7 @@ func (c *Client) treeWrite(ctx context.Context, root string, op kvtree.Op, flaw 
 	case kvtree.OversizedValue:
 		op.Value += strings.Repeat(".", maxValueBytes+1-len(op.Value))
 	}
-	said, err := c.request(ctx, method, path(root+op.Key)+"?"+query.Encode(), op.Value)
+	output, err := c.request(ctx, method, path(root+op.Key)+"?"+query.Encode(), op.Value)
 	refused := kvtree.Answer{Failed: []int{0}}
 	if err != nil {
 		if isInvalidSession(err) {
@@ -108,7 +108,7 @@ func (c *Client) treeWrite(ctx context.Context, root string, op kvtree.Op, flaw 
 		}
 		return kvtree.Answer{}, err
 	}
-	done, err := strconv.ParseBool(strings.TrimSpace(string(said)))
+	done, err := strconv.ParseBool(strings.TrimSpace(string(output)))
 	if err == nil && !done {
 		return refused, nil
 	}
@@ -135,10 +135,10 @@ func (c *Client) treeTxn(ctx context.Context, root string, r kvtree.Request) (a 
 	if err != nil {
 		return a, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
-	said, err := c.send(ctx, "/v1/txn"+c.read, string(body))
+	output, err := c.send(ctx, "/v1/txn"+c.read, string(body))
 	var status statusError
 	if errors.As(err, &status) && status.code == http.StatusConflict {
-		said = []byte(status.message)
+		output = []byte(status.message)
 	} else if err != nil {
 		return a, err
 	}
@@ -149,7 +149,7 @@ func (c *Client) treeTxn(ctx context.Context, root string, r kvtree.Request) (a 
 			What    string
 		}
 	}
-	if err := json.Unmarshal(said, &answer); err != nil {
+	if err := json.Unmarshal(output, &answer); err != nil {
 		return a, fmt.Errorf("answer to /v1/txn: %w", err)
 	}
 	for _, result := range answer.Results {

@@ -57,9 +57,9 @@ func TestTree(t *testing.T) {
 	const stored = `{"Key":"t/a","CreateIndex":3,"ModifyIndex":7,"LockIndex":2,"Flags":18446744073709551615,"Session":"s","Value":"NDI="}`
 	entries := []kvtree.Entry{{Key: "a", Value: "42", Flags: 1<<64 - 1, Session: "s", Locks: 2, Create: 3, Modify: 7}}
 	for _, c := range []struct {
-		request     kvtree.Request
-		said, asked string
-		want        answer
+		request        kvtree.Request
+		printed, asked string
+		want           answer
 	}{
 		{kvtree.Request{Ops: []op{{Verb: kvtree.GetTree}}, After: 5, Patience: 20}, "200 9 [" + stored + "]", "GET /v1/kv/t%2F?consistent=&index=5&recurse=&wait=20ms", answer{Entries: entries, Index: 9}},
 		{one(op{Verb: kvtree.Keys, Separator: "/"}), `200 9 ["t/d/"]`, "GET /v1/kv/t%2F?consistent=&keys=&separator=%2F", answer{Keys: []string{"d/"}, Index: 9}},
@@ -70,7 +70,7 @@ func TestTree(t *testing.T) {
 		{txn, `200 0 {"Results":[{"KV":` + stored + `}]}`, "PUT /v1/txn?consistent", answer{Entries: entries}},
 		{txn, `409 0 {"Errors":[{"OpIndex":1,"What":"failed to lock key due to lock delay"}]}`, "PUT /v1/txn?consistent", answer{Failed: []int{1}, Delayed: true}},
 	} {
-		s, client := client(t, Consistent, c.said)
+		s, client := client(t, Consistent, c.printed)
 		got, err := client.Tree(t.Context(), "t/", c.request)
 		require.NoError(t, err)
 		require.Equal(t, c.want, got)
@@ -79,10 +79,10 @@ func TestTree(t *testing.T) {
 }
 
 func TestAnUnconfirmedDestroyIsIndeterminate(t *testing.T) {
-	for said, confirmed := range map[string]bool{"200 9 []": true, `200 9 [{"ID":"s"}]`: false, "500 0 No cluster leader": false} {
-		_, c := client(t, Consistent, "200 0 true", said)
+	for text, confirmed := range map[string]bool{"200 9 []": true, `200 9 [{"ID":"s"}]`: false, "500 0 No cluster leader": false} {
+		_, c := client(t, Consistent, "200 0 true", text)
 		_, err := c.Tree(t.Context(), "t/", kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.DestroySession, Session: "s"}}})
-		require.Equal(t, confirmed, err == nil, said)
+		require.Equal(t, confirmed, err == nil, text)
 		require.NotErrorIs(t, err, target.ErrNotApplied)
 	}
 }

@@ -31,18 +31,18 @@ func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history
 	for _, key := range keys {
 		ops = append(ops, operation{kvOperation{Verb: "get-or-empty", Key: key}})
 	}
-	said, err := c.txn(ctx, c.read, ops)
+	decoded, err := c.txn(ctx, c.read, ops)
 	if err != nil {
 		return nil, history.Stamp{}, err
 	}
 	held := make([]mvcc.KV, len(keys))
 	for i, key := range keys {
 		held[i].Key = key
-		if i < len(said) && said[i].KV.Key == key {
-			held[i].Value, held[i].Mod = string(said[i].KV.Value), int64(said[i].KV.ModifyIndex)
+		if i < len(decoded) && decoded[i].KV.Key == key {
+			held[i].Value, held[i].Mod = string(decoded[i].KV.Value), int64(decoded[i].KV.ModifyIndex)
 		}
 	}
-	return held, newest(said), nil
+	return held, newest(decoded), nil
 }
 
 // newest returns the highest version among a transaction's results. The API reports no store-wide revision here.
@@ -74,8 +74,8 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 		ops = append(ops, operation{kvOperation{Verb: "cas", Key: key, Value: []byte(values[key]),
 			Index: uint64(read[i].Mod)}})
 	}
-	said, err := c.txn(ctx, "", ops)
-	return newest(said), err
+	decoded, err := c.txn(ctx, "", ops)
+	return newest(decoded), err
 }
 
 // txn executes an atomic transaction.
@@ -84,7 +84,7 @@ func (c *Client) txn(ctx context.Context, query string, ops []operation) ([]stru
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent
 	}
-	said, err := c.send(ctx, "/v1/txn"+query, string(body))
+	output, err := c.send(ctx, "/v1/txn"+query, string(body))
 	switch {
 	case err != nil && strings.HasPrefix(err.Error(), fmt.Sprint(http.StatusConflict)):
 		// Proof: an operation failed and the transaction was rolled back (txn_endpoint.go).
@@ -93,7 +93,7 @@ func (c *Client) txn(ctx context.Context, query string, ops []operation) ([]stru
 		return nil, err
 	}
 	var answer struct{ Results []struct{ KV entry } }
-	if err := json.Unmarshal(said, &answer); err != nil {
+	if err := json.Unmarshal(output, &answer); err != nil {
 		return nil, fmt.Errorf("answer to /v1/txn: %w", err)
 	}
 	return answer.Results, nil

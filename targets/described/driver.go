@@ -187,16 +187,16 @@ type driverReply struct {
 
 // check converts a reply to an error, or nil on success.
 func (r driverReply) check(op string) error {
-	said := shortened([]byte(r.Error))
+	text := shortened([]byte(r.Error))
 	switch {
 	case r.Type == "ok":
 		return nil
 	case r.Type == "conflict" && slices.Contains([]string{opTxn, opAdd, opOpen, opTransfer, opIncrement}, op):
 		return target.Refusal{Reason: history.Conflict} // the driver guarantees it
 	case r.Type == "fail" || r.Type == "conflict":
-		return fmt.Errorf("%s: %w", said, target.ErrNotApplied) // the driver guarantees it
+		return fmt.Errorf("%s: %w", text, target.ErrNotApplied) // the driver guarantees it
 	case r.Type == "info":
-		return errors.New(said)
+		return errors.New(text)
 	case r.Type == "mismatch" && (op == opCAS || op == opTransfer):
 		return target.Refusal{Reason: history.Mismatch} // the driver guarantees it
 	}

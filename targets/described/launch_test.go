@@ -291,7 +291,7 @@ func TestWhatAFileNeedsOfTheFleet(t *testing.T) {
 		system, err := New(*d)
 		require.NoError(t, err)
 		require.Equal(t, want, system.(target.FleetRequirer).Needs(), added)
-		require.Equal(t, len(d.Prepare) > 0, len(system.(target.FaultExcluder).Spare()) > 0)
+		require.Equal(t, len(d.Prepare) > 0, len(system.(target.FaultExcluder).ExcludedFaults()) > 0)
 	}
 }
 
@@ -329,9 +329,9 @@ func TestGoTestsGetTheDefaultsOfAFile(t *testing.T) {
 }
 
 func TestFaultsFindALeaderWithoutAStatus(t *testing.T) {
-	hands := harness.NewInteractive()
+	interactive := harness.NewInteractive()
 	test, err := sunder.WithDefaults(harness.Test{
-		Target: pickyTarget(t, "status:", "#"), Nodes: 3, Clients: 3, Rate: 100, Lanes: sunder.NoFaults(), Hands: hands,
+		Target: pickyTarget(t, "status:", "#"), Nodes: 3, Clients: 3, Rate: 100, Lanes: sunder.NoFaults(), Interactive: interactive,
 		TimeLimit: time.Hour, Dir: t.TempDir(),
 	})
 	require.NoError(t, err)
@@ -341,7 +341,7 @@ func TestFaultsFindALeaderWithoutAStatus(t *testing.T) {
 	defer running.Wait()
 	defer stop()
 	require.Eventually(t, func() bool {
-		v, err := hands.View()
+		v, err := interactive.View()
 		return err == nil && len(v.Leaders) == 1 && v.Leaders[0] == "n1"
 	}, time.Minute, 10*time.Millisecond)
 }

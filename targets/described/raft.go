@@ -118,11 +118,13 @@ func (d *Description) raftWire() target.RaftWire {
 // RaftWire implements [target.Tappable]. It is used only if the library's transport is known.
 func (t *Target) RaftWire() target.RaftWire { return t.description.raftWire() }
 
-// Tells implements [target.StepParser].
-func (t *Target) Tells() []string { return t.description.logs().Tells() }
+// StepKinds implements [target.StepParser].
+func (t *Target) StepKinds() []string { return t.description.logs().StepKinds() }
 
-// Tell implements [target.StepParser].
-func (t *Target) Tell(line []byte) (history.Told, bool) { return t.description.logs().Tell(line) }
+// ParseStep implements [target.StepParser].
+func (t *Target) ParseStep(line []byte) (history.Step, bool) {
+	return t.description.logs().ParseStep(line)
+}
 
 // MembersAfter implements [target.RequestRelay].
 func (t *Target) MembersAfter(line []byte, before int) (after int, ok bool) {

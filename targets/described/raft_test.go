@@ -68,7 +68,7 @@ func TestTheLibraryIsKnown(t *testing.T) {
 			for _, trait := range []history.Trait{history.ImpliedClaims, history.ImpliedTransport} {
 				require.Equal(t, slices.Contains(c.traits, trait), system.(target.TraitReporter).Traits()[trait], trait)
 			}
-			snapshots := slices.Contains(system.(target.StepParser).Tells(), history.ToldInstalledSnapshot)
+			snapshots := slices.Contains(system.(target.StepParser).StepKinds(), history.StepInstalledSnapshot)
 			require.Equal(t, c.checkers != nil, snapshots)
 		})
 	}

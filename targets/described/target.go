@@ -103,16 +103,16 @@ func (b Builtins) New(d Description, flags ...string) (target.Target, error) {
 	if err := t.addRoles(b); err != nil {
 		return nil, errors.Join(err, t.Close())
 	}
-	tells := d.hasStatus()
+	hasStatus := d.hasStatus()
 	moves := d.namesReceiver() && d.clientsCan(capability.KV) // each leader is tested with a write of a key
 	switch {
 	case moves && d.claim != nil:
 		return claimingMoving{&claimingReporter{&reporting{t}}}, nil
 	case moves:
 		return moving{&reporting{t}}, nil
-	case tells && d.claim != nil:
+	case hasStatus && d.claim != nil:
 		return &claimingReporter{&reporting{t}}, nil
-	case tells:
+	case hasStatus:
 		return &reporting{t}, nil
 	case d.claim != nil:
 		return &claiming{t}, nil
@@ -188,8 +188,8 @@ func (t *Target) Can() []capability.Name {
 	return append(can, t.description.Build.capabilities()...)
 }
 
-// Spare implements [target.FaultExcluder].
-func (t *Target) Spare() (spared []capability.Name) {
+// ExcludedFaults implements [target.FaultExcluder].
+func (t *Target) ExcludedFaults() (spared []capability.Name) {
 	if t.description.Volatile {
 		spared = append(spared, capability.NodeKill)
 	}

@@ -25,7 +25,8 @@ const (
 )
 
 // Bugs returns the bugs that can be planted in etcd. Each is modelled on a past etcd bug or a known pitfall of Raft. A
-// default run should find each, unless its Hunt field names the workload that it needs, or it is marked NotByDefault.
+// default run should find each, unless its ReproduceWith names the workload that it needs, or it is marked
+// NotByDefault.
 //
 // Each edit calls sunderSwitch only where the correct code would do something else, because the call also reports that
 // the bug was triggered. Do not tune checkers, scenarios or settings on a bug that is HeldOut.

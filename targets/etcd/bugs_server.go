@@ -42,7 +42,7 @@ func serverBugs() []target.Bug {
 		{
 			Name: "etcd-lease-of-deposed", Layer: "server", Source: "etcd-io/etcd#15247",
 			About: "a deposed leader revokes leases that are kept alive", Property: "lease",
-			Hunt: "--workload lease --nemesis slow-disk:stalled@leader=4s/1s --known-bugs fail:etcd#15247",
+			ReproduceWith: "--workload lease --nemesis slow-disk:stalled@leader=4s/1s --known-bugs fail:etcd#15247",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "etcdserver/server.go",
 				Old: "	if s.isActive() {\n		lg.Debug(\"The member is active, skip checking leadership\",",

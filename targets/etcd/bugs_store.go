@@ -20,7 +20,7 @@ func storeBugs() []target.Bug {
 		{
 			Name: "etcd-lease-lasting", Layer: "store", Source: "etcd-io/etcd#9935",
 			About: "a new leader never expires the leases of clients that are gone", Property: "recovery or lease",
-			Hunt: "--workload lock --nemesis kill@holder=1s/500ms+kill@leader=1s/2s",
+			ReproduceWith: "--workload lock --nemesis kill@holder=1s/500ms+kill@leader=1s/2s",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "lease/lessor.go",
 				Old: "		l.refresh(extend)\n		item := &LeaseWithTime{id: l.ID, time: l.expiry}\n",
@@ -30,7 +30,7 @@ func storeBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-lease-without-key", Layer: "store", Source: "etcd-io/etcd#10686",
-			About: "a key that is rewritten under a lease outlives the lease", Property: "kv", Hunt: "--workload kv",
+			About: "a key that is rewritten under a lease outlives the lease", Property: "kv", ReproduceWith: "--workload kv",
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/kvstore_txn.go",
 				Old: "	if leaseID != lease.NoLease {\n		if tw.s.le == nil {\n			panic(\"no lessor to attach lease\")",

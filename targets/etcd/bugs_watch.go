@@ -10,7 +10,8 @@ func watchBugs() []target.Bug {
 	return []target.Bug{
 		{
 			Name: "etcd-progress-too-soon", Layer: "watch", Source: "etcd-io/etcd#15220",
-			About: "sends a progress notification before the events that it covers", Property: "watch", Hunt: manyWatches,
+			About: "sends a progress notification before the events that it covers", Property: "watch",
+			ReproduceWith: manyWatches,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		if _, ok := s.synced.watchers[w]; !ok {\n			return false\n",
@@ -22,8 +23,8 @@ func watchBugs() []target.Bug {
 			Name: "etcd-watch-goes-back", Layer: "watch", Source: "etcd-io/etcd#20221",
 			About: "a watch on a future revision receives past events after its member installs a snapshot",
 			// etcd's own assertion can stop the member before it sends the events.
-			Property: "watch or log",
-			Hunt:     manySnapshots,
+			Property:      "watch or log",
+			ReproduceWith: manySnapshots,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		w.minRev = max(curRev+1, w.minRev)\n",
@@ -34,7 +35,8 @@ func watchBugs() []target.Bug {
 		},
 		{
 			Name: "etcd-watch-lost-by-snapshot", Layer: "watch", Source: "etcd-io/etcd#8411",
-			About: "watches miss the changes that a member receives in a snapshot", Property: "watch", Hunt: manySnapshots,
+			About: "watches miss the changes that a member receives in a snapshot", Property: "watch",
+			ReproduceWith: manySnapshots,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "	for wa := range s.synced.watchers {\n		wa.restore = true\n",
@@ -45,7 +47,7 @@ func watchBugs() []target.Bug {
 		{
 			Name: "etcd-watch-replayed", Layer: "watch", Source: "etcd-io/etcd#15271",
 			About: "a watch receives its events again after its member installs a snapshot", Property: "watch",
-			Hunt: manySnapshots,
+			ReproduceWith: manySnapshots,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "		// always update minRev\n",
@@ -56,7 +58,7 @@ func watchBugs() []target.Bug {
 		{
 			Name: "etcd-watch-silent", Layer: "watch", Source: "etcd-io/etcd#4191",
 			About: "a watch from a past revision receives no more events once it has caught up", Property: "watch",
-			Hunt: manyWatches,
+			ReproduceWith: manyWatches,
 			Edits: []programs.Edit{{
 				Module: serverModule, File: "storage/mvcc/watchable_store.go",
 				Old: "				continue\n			}\n			s.synced.add(w)\n",

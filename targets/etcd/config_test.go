@@ -210,7 +210,7 @@ func TestOnlyTheFileOfTheTestedMemberIsTested(t *testing.T) {
 	pod := "pod.yaml\nkind: Pod\nspec:\n  containers: [{name: etcd, args: [--config-file=/c/e.yml], " +
 		"volumeMounts: [{name: v, mountPath: /c}]}]\n  volumes: [{name: v, "
 	// files has a name and a text for each, and one whose name begins with + is not given. said is a pattern.
-	for name, c := range map[string]struct{ files, tested, said string }{
+	for name, c := range map[string]struct{ files, tested, printed string }{
 		"a later member":  {files + "\n== b.yml" + two, "2", "^service b is tested, and not service a$"},
 		"all members":     {files + "\n== b.yml" + two + "\n== a.yml" + one, "1", "^b.yml is not tested.*reads a.yml"},
 		"no member":       {files + "\n== +a.yml" + one + "\n== z.yml" + two, "refused", "give a.yml to"},
@@ -240,12 +240,12 @@ func TestOnlyTheFileOfTheTestedMemberIsTested(t *testing.T) {
 			}
 			config, err := readConfig(paths, []string{DefaultVersion}, false)
 			if c.tested == "refused" {
-				require.ErrorContains(t, err, c.said)
+				require.ErrorContains(t, err, c.printed)
 				return
 			}
 			require.NoError(t, err)
 			require.Equal(t, c.tested, config.text("max-wals"))
-			require.Regexp(t, c.said, strings.Join(config.warnings, "|"))
+			require.Regexp(t, c.printed, strings.Join(config.warnings, "|"))
 		})
 	}
 }

@@ -67,7 +67,7 @@ func Entry() target.Entry {
 		Shell: func(clients []string) string {
 			return "etcdctl --endpoints=" + strings.Join(clients, ",") + " endpoint status"
 		},
-		Draw:        randomFlags,
+		RandomFlags: randomFlags,
 		Search:      searchSettings,
 		Speed:       speedFor,
 		Bugs:        Bugs(),

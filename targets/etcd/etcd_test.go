@@ -203,21 +203,21 @@ func TestLoaded(t *testing.T) {
 	}
 }
 
-func TestTell(t *testing.T) {
+func TestParseStep(t *testing.T) {
 	target, err := New(DefaultVersion, false, nil)
 	require.NoError(t, err)
-	for line, want := range map[string]history.Told{
-		`{"msg":"8e9e05c52164694d became candidate at term 12"}`:                                                                           {What: history.ToldCandidate, Term: 12, CandidateID: "8e9e05c52164694d"},
-		`{"msg":"8e9e05c52164694d became pre-candidate at term 12"}`:                                                                       {What: history.ToldPreCandidate},
-		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`:    {What: history.ToldVote, Term: 2, CandidateID: "91bc3c398fb3c146"},
+	for line, want := range map[string]history.Step{
+		`{"msg":"8e9e05c52164694d became candidate at term 12"}`:                                                                           {What: history.StepCandidate, Term: 12, CandidateID: "8e9e05c52164694d"},
+		`{"msg":"8e9e05c52164694d became pre-candidate at term 12"}`:                                                                       {What: history.StepPreCandidate},
+		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`:    {What: history.StepVote, Term: 2, CandidateID: "91bc3c398fb3c146"},
 		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgPreVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`: {},
-		`{"msg":"sending database snapshot","snapshot-index":1001}`:                                                                        {What: history.ToldSendsSnapshot},
-		`{"msg":"8e9e05c52164694d [commit: 1001, lastindex: 1001, lastterm: 3] restored snapshot [index: 1001, term: 3]"}`:                 {What: history.ToldInstalledSnapshot, Term: 3, SnapshotIndex: 1001},
-		`{"msg":"saved snapshot to disk","snapshot-index":750}`:                                                                            {What: history.ToldSavedSnapshot, SnapshotIndex: 750},
+		`{"msg":"sending database snapshot","snapshot-index":1001}`:                                                                        {What: history.StepSendsSnapshot},
+		`{"msg":"8e9e05c52164694d [commit: 1001, lastindex: 1001, lastterm: 3] restored snapshot [index: 1001, term: 3]"}`:                 {What: history.StepInstalledSnapshot, Term: 3, SnapshotIndex: 1001},
+		`{"msg":"saved snapshot to disk","snapshot-index":750}`:                                                                            {What: history.StepSavedSnapshot, SnapshotIndex: 750},
 		`8e9e05c52164694d became candidate at term 12`:                                                                                     {},
 	} {
-		told, ok := target.Tell([]byte(line))
-		require.Equal(t, want, told, line)
+		step, ok := target.ParseStep([]byte(line))
+		require.Equal(t, want, step, line)
 		require.Equal(t, want.What != "", ok, line)
 	}
 }

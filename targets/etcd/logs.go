@@ -18,11 +18,11 @@ func (t *Target) Claim(line []byte) (term uint64, ok bool) {
 	if !bytes.Contains(line, []byte("became leader at term")) {
 		return 0, false
 	}
-	var said struct{ Msg string }
-	if json.Unmarshal(line, &said) != nil {
+	var decoded struct{ Msg string }
+	if json.Unmarshal(line, &decoded) != nil {
 		return 0, false
 	}
-	m := became.FindStringSubmatch(said.Msg)
+	m := became.FindStringSubmatch(decoded.Msg)
 	if m == nil {
 		return 0, false
 	}
@@ -39,11 +39,11 @@ var loaded = regexp.MustCompile(
 
 // Loaded implements [target.LoadParser].
 func (t *Target) Loaded(line []byte) (s history.LogState, ok bool) {
-	var said struct{ Msg string }
-	if !bytes.Contains(line, []byte("newRaft ")) || json.Unmarshal(line, &said) != nil {
+	var decoded struct{ Msg string }
+	if !bytes.Contains(line, []byte("newRaft ")) || json.Unmarshal(line, &decoded) != nil {
 		return s, false
 	}
-	m := loaded.FindStringSubmatch(said.Msg)
+	m := loaded.FindStringSubmatch(decoded.Msg)
 	if m == nil {
 		return s, false
 	}
@@ -86,15 +86,15 @@ func (t *Target) Alarm(line []byte) (what string, ok bool) {
 	if !grave && !corruptions.Match(line) {
 		return "", false
 	}
-	var said struct{ Level, Caller, Msg, Error string }
+	var decoded struct{ Level, Caller, Msg, Error string }
 	switch {
-	case json.Unmarshal(line, &said) != nil:
+	case json.Unmarshal(line, &decoded) != nil:
 		return "", false
-	case said.Level == "panic":
+	case decoded.Level == "panic":
 		return "panic", true
-	case corruptions.MatchString(said.Msg), said.Level == "fatal" && corruptions.MatchString(said.Error):
+	case corruptions.MatchString(decoded.Msg), decoded.Level == "fatal" && corruptions.MatchString(decoded.Error):
 		return "corruption", true
-	case said.Level == "fatal" && strings.HasPrefix(said.Caller, "mvcc/"):
+	case decoded.Level == "fatal" && strings.HasPrefix(decoded.Caller, "mvcc/"):
 		return "fatal error", true
 	}
 	return "", false
@@ -106,42 +106,42 @@ var logEvents = []struct {
 	what string
 	text *regexp.Regexp
 }{
-	{history.ToldPreCandidate, regexp.MustCompile(`^[0-9a-f]+ became pre-candidate at term \d+$`)},
-	{history.ToldCandidate, regexp.MustCompile(`^(?P<id>[0-9a-f]{1,16}) became candidate at term (?P<term>\d+)$`)},
-	{history.ToldFollower, regexp.MustCompile(`^[0-9a-f]+ became follower at term (?P<term>\d+)$`)},
+	{history.StepPreCandidate, regexp.MustCompile(`^[0-9a-f]+ became pre-candidate at term \d+$`)},
+	{history.StepCandidate, regexp.MustCompile(`^(?P<id>[0-9a-f]{1,16}) became candidate at term (?P<term>\d+)$`)},
+	{history.StepFollower, regexp.MustCompile(`^[0-9a-f]+ became follower at term (?P<term>\d+)$`)},
 	{
-		history.ToldVote,
+		history.StepVote,
 		regexp.MustCompile(`^[0-9a-f]+ \[.*\] cast MsgVote for (?P<id>[0-9a-f]{1,16}) \[.*\] at term (?P<term>\d+)$`),
 	},
-	{history.ToldSendsSnapshot, regexp.MustCompile(`^sending database snapshot$`)},
+	{history.StepSendsSnapshot, regexp.MustCompile(`^sending database snapshot$`)},
 	{
-		history.ToldInstalledSnapshot,
+		history.StepInstalledSnapshot,
 		regexp.MustCompile(`^[0-9a-f]+ \[.*\] restored snapshot \[index: (?P<index>\d+), term: (?P<term>\d+)\]$`),
 	},
 }
 
-// Tells implements [target.StepParser].
-func (t *Target) Tells() (all []string) {
+// StepKinds implements [target.StepParser].
+func (t *Target) StepKinds() (all []string) {
 	for _, one := range logEvents {
 		all = append(all, one.what)
 	}
 	return all
 }
 
-// Tell implements [target.StepParser].
-func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
-	var said struct {
+// ParseStep implements [target.StepParser].
+func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
+	var decoded struct {
 		Msg           string
 		SnapshotIndex uint64 `json:"snapshot-index"`
 	}
-	if json.Unmarshal(line, &said) != nil {
-		return told, false
+	if json.Unmarshal(line, &decoded) != nil {
+		return step, false
 	}
-	if said.Msg == "saved snapshot to disk" {
-		return history.Told{What: history.ToldSavedSnapshot, SnapshotIndex: said.SnapshotIndex}, true
+	if decoded.Msg == "saved snapshot to disk" {
+		return history.Step{What: history.StepSavedSnapshot, SnapshotIndex: decoded.SnapshotIndex}, true
 	}
 	for _, one := range logEvents {
-		m := one.text.FindStringSubmatch(said.Msg)
+		m := one.text.FindStringSubmatch(decoded.Msg)
 		if m == nil {
 			continue
 		}
@@ -151,8 +151,8 @@ func (t *Target) Tell(line []byte) (told history.Told, ok bool) {
 			}
 			return n
 		}
-		id := one.text.ReplaceAllString(said.Msg, "$id") // each pattern matches the whole message
-		return history.Told{What: one.what, Term: number("term"), CandidateID: id, SnapshotIndex: number("index")}, true
+		id := one.text.ReplaceAllString(decoded.Msg, "$id") // each pattern matches the whole message
+		return history.Step{What: one.what, Term: number("term"), CandidateID: id, SnapshotIndex: number("index")}, true
 	}
-	return told, false
+	return step, false
 }

@@ -196,11 +196,11 @@ func (t *Target) ParseRejection(line []byte) (reason string, ok bool) {
 	if !bytes.HasPrefix(line, []byte("{")) {
 		return string(line), flagError.Match(line)
 	}
-	var said struct{ Msg, Error string }
-	if !bytes.Contains(line, []byte("failed")) || json.Unmarshal(line, &said) != nil {
+	var decoded struct{ Msg, Error string }
+	if !bytes.Contains(line, []byte("failed")) || json.Unmarshal(line, &decoded) != nil {
 		return "", false
 	}
 	// etcd reports every error of its start as a failed discovery.
-	rejected := said.Msg == "failed to verify flags" || said.Msg == "discovery failed"
-	return said.Error, rejected && !deploy.IsMachineError(said.Error) && !dataError.MatchString(said.Error)
+	rejected := decoded.Msg == "failed to verify flags" || decoded.Msg == "discovery failed"
+	return decoded.Error, rejected && !deploy.IsMachineError(decoded.Error) && !dataError.MatchString(decoded.Error)
 }

@@ -184,14 +184,14 @@ func (t *Target) ClusterRuns(ctx context.Context, n node.Node, version string) e
 		return err
 	}
 	defer response.Body.Close()
-	var said struct {
+	var decoded struct {
 		Cluster string `json:"etcdcluster"`
 	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, 1<<10)).Decode(&said); err != nil {
+	if err := json.NewDecoder(io.LimitReader(response.Body, 1<<10)).Decode(&decoded); err != nil {
 		return fmt.Errorf("answer of /version: %w", err)
 	}
-	if !strings.HasPrefix(said.Cluster, series(version)) {
-		return fmt.Errorf("the cluster version is %.20q", said.Cluster)
+	if !strings.HasPrefix(decoded.Cluster, series(version)) {
+		return fmt.Errorf("the cluster version is %.20q", decoded.Cluster)
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func reachesLeader(ctx context.Context, n node.Node) error {
 		defer c.conn.Close()
 		_, err = c.publish(ctx, confirmed, "", jetstream.WithExpectStream("not-"+streamName))
 	}
-	if said := (*jetstream.APIError)(nil); err == nil || errors.As(err, &said) && said.ErrorCode == errCodeOtherStream {
+	if e, ok := errors.AsType[*jetstream.APIError](err); err == nil || ok && e.ErrorCode == errCodeOtherStream {
 		return nil
 	}
 	return fmt.Errorf("it does not reach the leader of its stream: %w", err)
@@ -158,10 +158,10 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 // read of it is being confirmed. The message may still have been stored: every server that believes that it leads
 // receives it and responds.
 func refused(err error) bool {
-	said := (*jetstream.APIError)(nil)
-	return errors.As(err, &said) && slices.Contains([]jetstream.ErrorCode{
+	reported := (*jetstream.APIError)(nil)
+	return errors.As(err, &reported) && slices.Contains([]jetstream.ErrorCode{
 		jetstream.JSErrCodeStreamWrongLastSequence, jetstream.JSErrCodeStreamWrongLastSequenceConstant,
-	}, said.ErrorCode)
+	}, reported.ErrorCode)
 }
 
 // backOff is the pause before a request is repeated.

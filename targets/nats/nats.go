@@ -242,7 +242,7 @@ var errNoStream = errors.New("it has no stream")
 // Hash implements [target.Hasher] with a summary of the server's local replica. Replicas at the same sequence number
 // have the same messages, with the timestamps that the leader assigned.
 func (t *Target) Hash(ctx context.Context, n node.Node, _ uint64) (history.Hash, error) {
-	var said struct {
+	var decoded struct {
 		Accounts []struct {
 			Name    string
 			Streams []struct {
@@ -256,10 +256,10 @@ func (t *Target) Hash(ctx context.Context, n node.Node, _ uint64) (history.Hash,
 			} `json:"stream_detail"`
 		} `json:"account_details"`
 	}
-	if err := t.get(ctx, n, "/jsz?accounts=true&streams=true", &said); err != nil {
+	if err := t.get(ctx, n, "/jsz?accounts=true&streams=true", &decoded); err != nil {
 		return history.Hash{}, err
 	}
-	for _, a := range said.Accounts {
+	for _, a := range decoded.Accounts {
 		if a.Name == account && len(a.Streams) == 1 {
 			s := a.Streams[0].State
 			sum := fmt.Sprintf("%d messages from %d on, %d bytes, %d subjects, the last at %s",
@@ -327,9 +327,9 @@ func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error
 
 // servers returns the size of the cluster, from a server's configured routes.
 func (t *Target) servers(ctx context.Context, n node.Node) (int, error) {
-	var said struct {
+	var decoded struct {
 		Cluster struct{ URLs []string }
 	}
-	err := t.get(ctx, n, "/varz", &said)
-	return len(said.Cluster.URLs) + 1, err
+	err := t.get(ctx, n, "/varz", &decoded)
+	return len(decoded.Cluster.URLs) + 1, err
 }

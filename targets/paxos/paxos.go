@@ -49,7 +49,7 @@ func Bugs() (all []target.Bug) {
 	for _, b := range core.Bugs() {
 		all = append(all, target.Bug{
 			Name: "paxos-" + string(b), Layer: "core", Source: "Lamport, Paxos Made Simple, 2001",
-			About: about[b][0], Property: about[b][1], Hunt: cmp.Or(reproduceRare[b], reproduce),
+			About: about[b][0], Property: about[b][1], ReproduceWith: cmp.Or(reproduceRare[b], reproduce),
 		})
 	}
 	return all

@@ -22,15 +22,15 @@ func Bugs() []target.Bug {
 	return []target.Bug{
 		{
 			Name: "ack-before-commit", Layer: "api", Source: "Raft §5.3",
-			About:    "answers before a majority has the entry",
-			Property: "linear",
-			Hunt:     "--nemesis partition:isolate@leader --time-limit 10s",
+			About:         "answers before a majority has the entry",
+			Property:      "linear",
+			ReproduceWith: "--nemesis partition:isolate@leader --time-limit 10s",
 		},
 		{
 			Name: "ack-before-fsync", Layer: "log", Source: "Raft §5, Figure 2 (persistent state)",
-			About:    "answers before the log is on disk",
-			Property: "linear or leader",
-			Hunt:     "--nemesis kill@all=300ms/2s --time-limit 15s",
+			About:         "answers before the log is on disk",
+			Property:      "linear or leader",
+			ReproduceWith: "--nemesis kill@all=300ms/2s --time-limit 15s",
 		},
 		{
 			Name: "ack-not-appended", Layer: "core", Source: "Raft §5.3, Figure 2 (AppendEntries 3)",
@@ -63,7 +63,7 @@ func Bugs() []target.Bug {
 			Name: "apply-twice", Layer: "sessions", Source: "Raft §8; Ongaro's thesis 6.3",
 			About:    "a command that is proposed again is applied again",
 			Property: "linear",
-			Hunt: "--latency 20ms --keys 2 --clients 20 --rate 0 --mix read=50,write=50 --nemesis " +
+			ReproduceWith: "--latency 20ms --keys 2 --clients 20 --rate 0 --mix read=50,write=50 --nemesis " +
 				"pause@minority=500ms/500ms --time-limit 20s",
 		},
 		{
@@ -79,9 +79,9 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "cas-unchecked", Layer: "api", Source: "register semantics",
-			About:    "compare-and-set writes without comparing",
-			Property: "linear",
-			Hunt:     "--nemesis none --time-limit 10s",
+			About:         "compare-and-set writes without comparing",
+			Property:      "linear",
+			ReproduceWith: "--nemesis none --time-limit 10s",
 		},
 		{
 			Name: "change-before-noop", Layer: "members", Source: "raft-dev, 10 July 2015",
@@ -115,7 +115,7 @@ func Bugs() []target.Bug {
 			About:    "commits entries of earlier terms by counting replicas (Figure 8)",
 			Property: "linear or state",
 			Breaks:   []string{leaderCompleteness, readFreshness},
-			Hunt: "--nodes 3 --rate 40 --mix read=50,write=50 --op-timeout 500ms --target-flag " +
+			ReproduceWith: "--nodes 3 --rate 40 --mix read=50,write=50 --op-timeout 500ms --target-flag " +
 				"heartbeat=25ms,election-timeout=75ms,check-quorum=false --nemesis " +
 				"partition:isolate@leader=20ms/0s --time-limit 60s",
 		},
@@ -157,7 +157,7 @@ func Bugs() []target.Bug {
 			About:    "the vote is lost on restart",
 			Property: "leader",
 			Breaks:   []string{electionSafety},
-			Hunt: "--nodes 3 --latency 50ms --target-flag election-timeout=200ms --nemesis " +
+			ReproduceWith: "--nodes 3 --latency 50ms --target-flag election-timeout=200ms --nemesis " +
 				"partition:isolate@leader=40ms/0s+kill@one=20ms/400ms --time-limit 30s",
 		},
 		{
@@ -183,7 +183,7 @@ func Bugs() []target.Bug {
 			About:    "a paused leader trusts its lease",
 			Property: "linear",
 			Breaks:   []string{readFreshness},
-			Hunt: "--target-flag election-timeout=300ms --nemesis " +
+			ReproduceWith: "--target-flag election-timeout=300ms --nemesis " +
 				"partition:halves@leader=2500ms/300ms+pause@leader=1500ms/100ms --time-limit 40s",
 		},
 		{
@@ -201,10 +201,10 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "names-not-synced", Layer: "log", Source: "Pillai and others, OSDI 2014",
-			About:        "does not sync the directory after the log was replaced by a shorter one",
-			Property:     "linear or leader or state",
-			Hunt:         "--target-flag snapshot-every=200 --nemesis lost-names@all=300ms/2s --time-limit 25s",
-			NotByDefault: true,
+			About:         "does not sync the directory after the log was replaced by a shorter one",
+			Property:      "linear or leader or state",
+			ReproduceWith: "--target-flag snapshot-every=200 --nemesis lost-names@all=300ms/2s --time-limit 25s",
+			NotByDefault:  true,
 		},
 		{
 			Name: "next-skips-entry", Layer: "core", Source: "Raft §5.3, Figure 2 (nextIndex, matchIndex)",
@@ -219,10 +219,10 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "no-step-down", Layer: "core", Source: "Raft §5.1",
-			About:    "a leader ignores higher terms",
-			Property: "linear or recovery",
-			Breaks:   []string{readFreshness},
-			Hunt:     "--nemesis pause@leader=1s/1s --time-limit 20s",
+			About:         "a leader ignores higher terms",
+			Property:      "linear or recovery",
+			Breaks:        []string{readFreshness},
+			ReproduceWith: "--nemesis pause@leader=1s/1s --time-limit 20s",
 		},
 		{
 			Name: "old-leader-obeyed", Layer: "core", Source: "Raft §5.1, Figure 2 (AppendEntries 1)",
@@ -238,10 +238,10 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "quorum-minus-one", Layer: "core", Source: "Raft §5.2",
-			About:    "N/2 nodes are enough for a majority",
-			Property: "linear or leader",
-			Breaks:   []string{electionSafety, leaderCompleteness, stateMachineSafety, readFreshness},
-			Hunt:     "--nemesis partition:halves@leader --time-limit 15s",
+			About:         "N/2 nodes are enough for a majority",
+			Property:      "linear or leader",
+			Breaks:        []string{electionSafety, leaderCompleteness, stateMachineSafety, readFreshness},
+			ReproduceWith: "--nemesis partition:halves@leader --time-limit 15s",
 		},
 		{
 			Name: "read-before-apply", Layer: "api", Source: "Ongaro's thesis 6.4 (step 4)",
@@ -267,9 +267,9 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "rename-not-synced", Layer: "log", Source: "Pillai and others, OSDI 2014",
-			About:    "does not sync the directory after the log was replaced by a preallocated one",
-			Property: "linear or leader or state",
-			Hunt:     "--target-flag snapshot-every=200 --nemesis power@all=300ms/2s --time-limit 25s",
+			About:         "does not sync the directory after the log was replaced by a preallocated one",
+			Property:      "linear or leader or state",
+			ReproduceWith: "--target-flag snapshot-every=200 --nemesis power@all=300ms/2s --time-limit 25s",
 		},
 		{
 			Name: "replay-drops-last", Layer: "log", Source: "Raft §5, Figure 2 (persistent state)",
@@ -304,9 +304,9 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "skip-fsync", Layer: "log", Source: "Raft §5, Figure 2 (persistent state); etcd --unsafe-no-fsync",
-			About:    "answers before the operating system has written the log to disk",
-			Property: "linear or leader or state",
-			Hunt:     "--nemesis power@all=300ms/2s --time-limit 15s",
+			About:         "answers before the operating system has written the log to disk",
+			Property:      "linear or leader or state",
+			ReproduceWith: "--nemesis power@all=300ms/2s --time-limit 15s",
 		},
 		{
 			Name: "snapshot-behind-its-index", Layer: "snapshots", Source: "etcd-io/etcd#13766; Raft §7",
@@ -332,10 +332,10 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "stale-read", Layer: "core", Source: "Raft §8",
-			About:    "reads are served from any node's own state",
-			Property: "linear",
-			Breaks:   []string{readFreshness},
-			Hunt:     "--nemesis partition --time-limit 10s",
+			About:         "reads are served from any node's own state",
+			Property:      "linear",
+			Breaks:        []string{readFreshness},
+			ReproduceWith: "--nemesis partition --time-limit 10s",
 		},
 		{
 			Name: "term-and-vote-apart", Layer: "log", Source: "hashicorp/raft#661",
@@ -346,16 +346,16 @@ func Bugs() []target.Bug {
 			Name: "torn-record-accepted", Layer: "log", Source: "Pillai and others, OSDI 2014",
 			About:    "replays a record that a power failure has torn",
 			Property: "linear or state",
-			Hunt: "--mix read=20,write=80 --target-flag snapshot-every=1000000 --nemesis " +
+			ReproduceWith: "--mix read=20,write=80 --target-flag snapshot-every=1000000 --nemesis " +
 				"slow-disk:slow@n1:n2=60s/0s+power:torn@n1:n2=300ms/500ms --time-limit 60s",
 			NotByDefault: true,
 		},
 		{
 			Name: "two-votes", Layer: "core", Source: "Raft §5.2",
-			About:    "votes for every candidate of a term",
-			Property: "leader",
-			Breaks:   []string{electionSafety},
-			Hunt:     "--latency 20ms --nemesis kill@leader=400ms/500ms --time-limit 15s --launch-timeout 10s",
+			About:         "votes for every candidate of a term",
+			Property:      "leader",
+			Breaks:        []string{electionSafety},
+			ReproduceWith: "--latency 20ms --nemesis kill@leader=400ms/500ms --time-limit 15s --launch-timeout 10s",
 		},
 		{
 			Name: "vote-index-only", Layer: "core", Source: "Raft §5.4.1",
@@ -365,10 +365,10 @@ func Bugs() []target.Bug {
 		},
 		{
 			Name: "vote-stale-log", Layer: "core", Source: "Raft §5.4.1",
-			About:    "elects candidates whose log is behind",
-			Property: "linear or state",
-			Breaks:   []string{leaderCompleteness},
-			Hunt:     "--nemesis partition:halves@leader=1s/0s --time-limit 30s",
+			About:         "elects candidates whose log is behind",
+			Property:      "linear or state",
+			Breaks:        []string{leaderCompleteness},
+			ReproduceWith: "--nemesis partition:halves@leader=1s/0s --time-limit 30s",
 		},
 		{
 			Name: "vote-term-only", Layer: "core", Source: "Raft §5.4.1",

@@ -57,7 +57,7 @@ func TestBugCoverageAndHoldOut(t *testing.T) {
 		layers[b.Layer]++
 		if b.HeldOut {
 			heldOut++
-			require.Empty(t, b.Hunt, "%s: who made a recipe has looked at it", b.Name)
+			require.Empty(t, b.ReproduceWith, "%s: who made a recipe has looked at it", b.Name)
 		}
 	}
 	require.GreaterOrEqual(t, seen, 40)

@@ -16,12 +16,12 @@ import (
 // Entry returns the catalogue entry of the built-in Raft.
 func Entry() target.Entry {
 	return target.Entry{
-		About: "a built-in Raft with bugs to plant",
-		Self:  true,
-		Role:  role(),
-		Bugs:  Bugs(),
-		Draw:  randomFlags,
-		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
+		About:       "a built-in Raft with bugs to plant",
+		Self:        true,
+		Role:        role(),
+		Bugs:        Bugs(),
+		RandomFlags: randomFlags,
+		Shell:       func(clients []string) string { return "curl http://" + clients[0] + "/status" },
 		New: func(*flag.FlagSet) func(target.Config) (target.Target, error) {
 			return func(c target.Config) (target.Target, error) { return New(c.Flags, c.Bugs...) }
 		},

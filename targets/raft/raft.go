@@ -131,29 +131,29 @@ func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error
 // Claim implements [target.ClaimParser]: a node logs one line when it becomes leader.
 func (t *Target) Claim(line []byte) (term uint64, ok bool) { return builtin.Claim(line) }
 
-// told maps log messages, other than "became leader", to protocol events.
-var told = map[string]string{
-	"became candidate":   history.ToldCandidate,
-	"became follower":    history.ToldFollower,
-	"voted":              history.ToldVote,
-	"sends snapshot":     history.ToldSendsSnapshot,
-	"installed snapshot": history.ToldInstalledSnapshot,
+// stepOfMessage maps log messages, other than "became leader", to protocol events.
+var stepOfMessage = map[string]string{
+	"became candidate":   history.StepCandidate,
+	"became follower":    history.StepFollower,
+	"voted":              history.StepVote,
+	"sends snapshot":     history.StepSendsSnapshot,
+	"installed snapshot": history.StepInstalledSnapshot,
 }
 
-// Tells implements [target.StepParser].
-func (t *Target) Tells() []string { return slices.Sorted(maps.Values(told)) }
+// StepKinds implements [target.StepParser].
+func (t *Target) StepKinds() []string { return slices.Sorted(maps.Values(stepOfMessage)) }
 
-// Tell implements [target.StepParser].
-func (t *Target) Tell(line []byte) (what history.Told, ok bool) {
-	var said struct {
+// ParseStep implements [target.StepParser].
+func (t *Target) ParseStep(line []byte) (what history.Step, ok bool) {
+	var decoded struct {
 		Msg string
-		history.Told
+		history.Step
 	}
-	if json.Unmarshal(line, &said) != nil {
+	if json.Unmarshal(line, &decoded) != nil {
 		return what, false
 	}
-	what = said.Told
-	what.What = told[said.Msg]
+	what = decoded.Step
+	what.What = stepOfMessage[decoded.Msg]
 	what.For, _, _ = strings.Cut(what.For, ".") // without the incarnation
 	return what, what.What != ""
 }

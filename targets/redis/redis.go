@@ -161,9 +161,9 @@ func (*Target) Can() []capability.Name {
 	return []capability.Name{capability.KV, capability.CAS, capability.Lock, capability.Lease, capability.Leader}
 }
 
-// Spare implements [target.FaultExcluder]. It rules out disk faults, because by default a server syncs only once a
-// second.
-func (*Target) Spare() []capability.Name {
+// ExcludedFaults implements [target.FaultExcluder]. It rules out disk faults, because by default a server syncs only
+// once a second.
+func (*Target) ExcludedFaults() []capability.Name {
 	return []capability.Name{capability.NodeDisk, capability.NodeFileNames}
 }
 

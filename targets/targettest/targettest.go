@@ -95,10 +95,10 @@ func checkOffline(ctx context.Context, t target.Target) error {
 		if spec.Name != node || len(spec.Command) == 0 || spec.Command[0] == "" || spec.DataDir != p.DataDir {
 			return fmt.Errorf("the spec of %s is %+v", node, spec)
 		}
-		said := strings.Join(slices.Concat(spec.Command, spec.Env, slices.Sorted(maps.Values(spec.Files))), " ")
+		text := strings.Join(slices.Concat(spec.Command, spec.Env, slices.Sorted(maps.Values(spec.Files))), " ")
 		for _, m := range p.Members {
-			if host, _, _ := net.SplitHostPort(m.Addr[ports[0]]); !strings.Contains(said, host) {
-				return fmt.Errorf("%s is not given the address of %s: %s", node, m.Name, said)
+			if host, _, _ := net.SplitHostPort(m.Addr[ports[0]]); !strings.Contains(text, host) {
+				return fmt.Errorf("%s is not given the address of %s: %s", node, m.Name, text)
 			}
 		}
 	}

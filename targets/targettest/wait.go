@@ -43,8 +43,8 @@ func waits(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err 
 	if err != nil {
 		return err
 	}
-	if took := time.Since(began); took < short || woken {
-		return fmt.Errorf("a client was woken (%t) after %s by a key that did not change", woken, took)
+	if elapsed := time.Since(began); elapsed < short || woken {
+		return fmt.Errorf("a client was woken (%t) after %s by a key that did not change", woken, elapsed)
 	}
 	written := make(chan error, 1)
 	go func() {
@@ -56,8 +56,8 @@ func waits(ctx context.Context, t target.Target, cluster *cluster.Cluster) (err 
 	if err := errors.Join(err, <-written); err != nil {
 		return err
 	}
-	if took := time.Since(began); took >= patience || !woken {
-		return fmt.Errorf("a client was woken (%t) after %s by a key that was set meanwhile", woken, took)
+	if elapsed := time.Since(began); elapsed >= patience || !woken {
+		return fmt.Errorf("a client was woken (%t) after %s by a key that was set meanwhile", woken, elapsed)
 	}
 	value, now, err := reader.Read(ctx, "awaited")
 	if err == nil && (value == nil || *value != "2" || now.Version <= known.Version) {

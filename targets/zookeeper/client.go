@@ -191,13 +191,13 @@ func within[T any](ctx context.Context, call func() (T, error)) (T, error) {
 		value T
 		err   error
 	}
-	said := make(chan answer, 1)
+	reported := make(chan answer, 1)
 	go func() {
 		value, err := call()
-		said <- answer{value, err}
+		reported <- answer{value, err}
 	}()
 	select {
-	case a := <-said:
+	case a := <-reported:
 		return a.value, a.err
 	case <-ctx.Done():
 		var none T

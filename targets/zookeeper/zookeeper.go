@@ -197,9 +197,9 @@ func (*Target) Can() []capability.Name {
 	return []capability.Name{capability.KV, capability.CAS, capability.Await, capability.Lock, capability.Leader}
 }
 
-// Spare implements [target.FaultExcluder]. It rules out disk faults: a server does not sync its first snapshot, so a
-// power failure in its first seconds stops it for good ("No snapshot found, but there are log entries").
-func (*Target) Spare() []capability.Name {
+// ExcludedFaults implements [target.FaultExcluder]. It rules out disk faults: a server does not sync its first
+// snapshot, so a power failure in its first seconds stops it for good ("No snapshot found, but there are log entries").
+func (*Target) ExcludedFaults() []capability.Name {
 	return []capability.Name{capability.NodeDisk, capability.NodeFileNames}
 }
 
@@ -234,18 +234,18 @@ func (t *Target) Ready(ctx context.Context, n node.Node) error {
 // Status implements [target.StatusReporter]. A follower does not report its leader, so Status uses the server that
 // reported leading the epoch of the follower's last transaction.
 func (t *Target) Status(ctx context.Context, n node.Node) (history.Status, error) {
-	said, err := srvr(ctx, n)
+	reported, err := srvr(ctx, n)
 	if errors.Is(err, errNotServing) {
 		return history.Status{Role: "looking", Vague: true}, nil
 	}
 	if err != nil {
 		return history.Status{}, err
 	}
-	zxid, err := strconv.ParseUint(strings.TrimPrefix(said["Zxid"], "0x"), 16, 64)
+	zxid, err := strconv.ParseUint(strings.TrimPrefix(reported["Zxid"], "0x"), 16, 64)
 	if err != nil {
 		return history.Status{}, fmt.Errorf("zxid: %w", err)
 	}
-	s := history.Status{Role: said["Mode"], Term: epoch(zxid), Vague: true}
+	s := history.Status{Role: reported["Mode"], Term: epoch(zxid), Vague: true}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if s.Role == "leader" && s.Term > 0 {
@@ -274,23 +274,23 @@ func (*Target) Claim(line []byte) (term uint64, ok bool) {
 
 // logEvents matches the log lines about snapshot transfers (LearnerHandler.java, Learner.java).
 var logEvents = map[string]*regexp.Regexp{
-	history.ToldSendsSnapshot:     regexp.MustCompile(`LearnerHandler.* - Sending snapshot last zxid of peer is `),
-	history.ToldInstalledSnapshot: regexp.MustCompile(`Learner.* - Getting a snapshot from leader `),
+	history.StepSendsSnapshot:     regexp.MustCompile(`LearnerHandler.* - Sending snapshot last zxid of peer is `),
+	history.StepInstalledSnapshot: regexp.MustCompile(`Learner.* - Getting a snapshot from leader `),
 }
 
-// Tells implements [target.StepParser].
-func (*Target) Tells() []string {
-	return []string{history.ToldSendsSnapshot, history.ToldInstalledSnapshot}
+// StepKinds implements [target.StepParser].
+func (*Target) StepKinds() []string {
+	return []string{history.StepSendsSnapshot, history.StepInstalledSnapshot}
 }
 
-// Tell implements [target.StepParser].
-func (*Target) Tell(line []byte) (history.Told, bool) {
+// ParseStep implements [target.StepParser].
+func (*Target) ParseStep(line []byte) (history.Step, bool) {
 	for what, text := range logEvents {
 		if text.Match(line) {
-			return history.Told{What: what}, true
+			return history.Step{What: what}, true
 		}
 	}
-	return history.Told{}, false
+	return history.Step{}, false
 }
 
 // errNotServing reports a server that neither leads nor follows.
@@ -322,14 +322,14 @@ func parseSrvr(text string) (map[string]string, error) {
 	if strings.Contains(text, "not currently serving requests") {
 		return nil, errNotServing
 	}
-	said := make(map[string]string)
+	reported := make(map[string]string)
 	for line := range strings.Lines(text) {
 		if name, value, ok := strings.Cut(strings.TrimSpace(line), ": "); ok {
-			said[name] = value
+			reported[name] = value
 		}
 	}
-	if said["Mode"] != "leader" && said["Mode"] != "follower" {
-		return nil, fmt.Errorf("it says that its mode is %q", said["Mode"])
+	if reported["Mode"] != "leader" && reported["Mode"] != "follower" {
+		return nil, fmt.Errorf("it says that its mode is %q", reported["Mode"])
 	}
-	return said, nil
+	return reported, nil
 }

@@ -64,15 +64,15 @@ func TestServerLogLines(t *testing.T) {
 	}
 	for line, want := range map[string]string{
 		"[LearnerHandler-/10.0.0.2:41] INFO org.apache.zookeeper.server.quorum.LearnerHandler - Sending snapshot last zxid " +
-			"of peer is 0x0, zxid of leader is 0x100000005, send zxid of db as 0x100000005, 1 concurrent snapshot sync": history.ToldSendsSnapshot,
-		"[QuorumPeer] INFO org.apache.zookeeper.server.quorum.Learner - Getting a snapshot from leader 0x100000005": history.ToldInstalledSnapshot,
+			"of peer is 0x0, zxid of leader is 0x100000005, send zxid of db as 0x100000005, 1 concurrent snapshot sync": history.StepSendsSnapshot,
+		"[QuorumPeer] INFO org.apache.zookeeper.server.quorum.Learner - Getting a snapshot from leader 0x100000005": history.StepInstalledSnapshot,
 		"[QuorumPeer] INFO org.apache.zookeeper.server.quorum.Learner - Getting a diff from the leader 0x0":         "",
 	} {
-		told, ok := target.Tell([]byte(line))
+		step, ok := target.ParseStep([]byte(line))
 		require.Equal(t, want != "", ok, line)
-		require.Equal(t, want, told.What)
+		require.Equal(t, want, step.What)
 	}
-	require.ElementsMatch(t, []string{history.ToldSendsSnapshot, history.ToldInstalledSnapshot}, target.Tells())
+	require.ElementsMatch(t, []string{history.StepSendsSnapshot, history.StepInstalledSnapshot}, target.StepKinds())
 }
 
 // answering is a node whose server gives the same answer to every request.

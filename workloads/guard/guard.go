@@ -55,12 +55,12 @@ func (g *Guard) Write(w Write) error {
 	defer g.mu.Unlock()
 	highest := g.highest[w.Lock]
 	accepted := !g.fencing || w.Token >= highest
-	said, err := json.Marshal(Line{Guarded: &history.Guarded{
+	output, err := json.Marshal(Line{Guarded: &history.Guarded{
 		Seq: g.seq + 1, Process: w.Process, Lock: w.Lock, Token: w.Token,
 		Highest: highest, Value: w.Value, Accepted: accepted,
 	}})
 	if err == nil {
-		_, err = g.out.Write(append(said, '\n')) // log first, so that no write takes effect unlogged
+		_, err = g.out.Write(append(output, '\n')) // log first, so that no write takes effect unlogged
 	}
 	if err != nil {
 		return err

@@ -32,11 +32,11 @@ func TestGuard(t *testing.T) {
 		require.NoError(t, c.Write(t.Context(), Write{Process: 3, Lock: "a", Token: 7, Value: 4}))
 		err := c.Write(t.Context(), Write{Process: 1, Lock: "a", Token: 5, Value: 5})
 		require.Equal(t, fencing, errors.Is(err, ErrStale))
-		var said []history.Guarded
+		var reported []history.Guarded
 		for line := range strings.Lines(out.String()) {
 			var l Line
 			require.NoError(t, json.Unmarshal([]byte(line), &l))
-			said = append(said, *l.Guarded)
+			reported = append(reported, *l.Guarded)
 		}
 		require.Equal(t, []history.Guarded{
 			{Seq: 1, Process: 1, Lock: "a", Token: 5, Value: 1, Accepted: true},
@@ -44,7 +44,7 @@ func TestGuard(t *testing.T) {
 			{Seq: 3, Process: 2, Lock: "b", Token: 3, Value: 3, Accepted: true},
 			{Seq: 4, Process: 3, Lock: "a", Token: 7, Highest: 5, Value: 4, Accepted: true},
 			{Seq: 5, Process: 1, Lock: "a", Token: 5, Highest: 7, Value: 5, Accepted: !fencing},
-		}, said)
+		}, reported)
 	}
 }
 

@@ -217,13 +217,13 @@ func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	took, err := h.begin(ctx, p, c)
+	acquired, err := h.begin(ctx, p, c)
 	if err != nil {
 		// The acquire may have succeeded after all, so release everything and use a new locker for the next call.
 		h.drop(p)
 		return failed(NotDone, err)
 	}
-	t := &tenure{Tenure: took, token: took.Token(), over: make(chan struct{})}
+	t := &tenure{Tenure: acquired, token: acquired.Token(), over: make(chan struct{})}
 	t.logLoss = sync.OnceFunc(func() { h.logLoss(t, c) })
 	p.held[c.Lock] = t
 	h.watching.Go(func() { h.watch(p, t, c.Lock) })

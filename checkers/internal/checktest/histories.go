@@ -120,10 +120,10 @@ func AddFault(t *testing.T, h *history.History, family string, impact history.Im
 			At: Millis(at), Process: history.Nemesis, Kind: kind, F: f, Value: json.RawMessage(value),
 		}))
 	}
-	took, err := json.Marshal(impact)
+	encoded, err := json.Marshal(impact)
 	require.NoError(t, err)
 	add(from, history.Invoke, family,
-		`{"id":1,"fault":{"family":"`+family+`","deeds":[{"deed":"kill"}]},"takes":`+string(took)+`}`)
+		`{"id":1,"fault":{"family":"`+family+`","deeds":[{"deed":"kill"}]},"takes":`+string(encoded)+`}`)
 	add(from, history.OK, family, `{"id":1,"evidence":{"killed":["n1"]}}`)
 	between()
 	add(to, history.Invoke, history.FHeal, `{"id":1}`)

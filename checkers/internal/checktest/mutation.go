@@ -140,7 +140,7 @@ func FaultEvents(id int, from, to time.Duration, impact history.Impact) []histor
 		return history.Event{At: at, Process: history.Nemesis, Kind: kind, F: f, Value: JSON(v)}
 	}
 	return []history.Event{
-		event(from, history.Invoke, "fault", history.FaultEvent{Fault: []byte("{}"), Takes: &impact}),
+		event(from, history.Invoke, "fault", history.FaultEvent{Fault: []byte("{}"), DeclaredImpact: &impact}),
 		event(from, history.OK, "fault", history.FaultEvent{Evidence: []byte(`{"seen":true}`)}),
 		event(to, history.Invoke, history.FHeal, history.FaultEvent{}),
 		event(to, history.OK, history.FHeal, history.FaultEvent{}),

@@ -12,7 +12,7 @@ import (
 // UnlessLost returns a result without a violation as it is, unless some of the evidence that it needs was lost. The
 // result is then unknown, with an undecided item for each loss.
 func UnlessLost(r checking.Result, notes *history.Notes, needs ...history.GapSource) checking.Result {
-	lost := slices.DeleteFunc(slices.Clone(notes.Gaps), func(g history.Said[history.Gap]) bool {
+	lost := slices.DeleteFunc(slices.Clone(notes.Gaps), func(g history.Observed[history.Gap]) bool {
 		return g.What.Expected || !slices.Contains(needs, g.What.In)
 	})
 	if len(lost) == 0 || r.Verdict == checking.Invalid {

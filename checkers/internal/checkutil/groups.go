@@ -32,8 +32,8 @@ func RaftGroupOf(notes *history.Notes) func(node string) string {
 
 	// The leader in a status may have been filled in from another group, unless no other node can have begun the term.
 	candidates := map[uint64][]string{}
-	for _, t := range notes.Told {
-		if t.What.What == history.ToldCandidate {
+	for _, t := range notes.LoggedSteps {
+		if t.What.What == history.StepCandidate {
 			candidates[t.What.Term] = append(candidates[t.What.Term], t.Node)
 		}
 	}

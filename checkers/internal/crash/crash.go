@@ -14,10 +14,10 @@ import (
 
 // Crash is one serious error of a process. The process may have gone on, as after a data race or a corruption alarm.
 type Crash struct {
-	// Said is the first alarm, and Echoes are those that report the same error again: a logger logs a panic, a deferred
-	// function logs that it has recovered, and the runtime prints it.
-	history.Said[history.Alarm]
-	Echoes []history.Said[history.Alarm]
+	// Observed is the first alarm, and Echoes are those that report the same error again: a logger logs a panic, a
+	// deferred function logs that it has recovered, and the runtime prints it.
+	history.Observed[history.Alarm]
+	Echoes []history.Observed[history.Alarm]
 	// Stack is empty if the history has none.
 	Stack history.Backtrace
 }
@@ -36,15 +36,15 @@ func All(notes *history.Notes) (all []Crash) {
 		i, ok := last[a.Node]
 		switch {
 		case ok && all[i].Kind() == dataRace && isRaceSummary(a.What):
-			all[i].Said = a // it says more
-		case ok && all[i].echoedBy(a, stack) && sameProcess(notes, all[i].Said, a.Index, a.At):
+			all[i].Observed = a // it says more
+		case ok && all[i].echoedBy(a, stack) && sameProcess(notes, all[i].Observed, a.Index, a.At):
 			all[i].Echoes = append(all[i].Echoes, a)
 			if all[i].Stack.Frames == nil {
 				all[i].Stack = stack
 			}
 		default:
 			last[a.Node] = len(all)
-			all = append(all, Crash{Said: a, Stack: stack})
+			all = append(all, Crash{Observed: a, Stack: stack})
 		}
 	}
 	return all
@@ -72,7 +72,7 @@ const (
 )
 
 // echoedBy reports whether a node's next alarm, with its stack, is the same crash in another form.
-func (c Crash) echoedBy(next history.Said[history.Alarm], stack history.Backtrace) bool {
+func (c Crash) echoedBy(next history.Observed[history.Alarm], stack history.Backtrace) bool {
 	first, second := c.What.Line, next.What.Line
 	elsewhere := c.Stack.Frames != nil && stack.Frames != nil && c.Stack.Frames[0] != stack.Frames[0]
 	whole := strings.HasPrefix(first, rustPanic) || strings.Contains(first, recoveredPanic)
@@ -98,26 +98,28 @@ func mentions(line, other string) bool {
 }
 
 // sameProcess reports whether the process of an alarm can still have run at a later event.
-func sameProcess(notes *history.Notes, a history.Said[history.Alarm], index int, at time.Duration) bool {
-	exited := func(e history.Said[history.Exit]) bool {
+func sameProcess(notes *history.Notes, a history.Observed[history.Alarm], index int, at time.Duration) bool {
+	exited := func(e history.Observed[history.Exit]) bool {
 		return e.Node == a.Node && a.Index < e.Index && e.Index < index
 	}
 	restarted := func(f history.Fault) bool {
-		return f.Confirmed && slices.Contains(f.Took.Killed, a.Node) && a.At < f.Healing && f.Healing < at
+		return f.Confirmed && slices.Contains(f.Impact.Killed, a.Node) && a.At < f.Healing && f.Healing < at
 	}
 	return !slices.ContainsFunc(notes.Exits, exited) && !slices.ContainsFunc(notes.EarlyExits, exited) &&
 		!slices.ContainsFunc(notes.Faults, restarted)
 }
 
 // Alarms returns the first alarm and its echoes.
-func (c Crash) Alarms() []history.Said[history.Alarm] {
-	return append([]history.Said[history.Alarm]{c.Said}, c.Echoes...)
+func (c Crash) Alarms() []history.Observed[history.Alarm] {
+	return append([]history.Observed[history.Alarm]{c.Observed}, c.Echoes...)
 }
 
 // Says reports whether a pattern matches a line of the crash's report.
 func (c Crash) Says(pattern *regexp.Regexp) bool {
 	return pattern.MatchString(c.Stack.Detail) ||
-		slices.ContainsFunc(c.Alarms(), func(a history.Said[history.Alarm]) bool { return pattern.MatchString(a.What.Line) })
+		slices.ContainsFunc(c.Alarms(), func(a history.Observed[history.Alarm]) bool {
+			return pattern.MatchString(a.What.Line)
+		})
 }
 
 // ends reports whether the report proves that the process has ended.
@@ -125,7 +127,7 @@ func (c Crash) ends() bool { return c.Kind() == history.AlarmException || c.Says
 
 // Pending reports whether the stack of a crash may be still to come, in a history that has reached some time.
 func (c Crash) Pending(notes *history.Notes, now time.Duration) bool {
-	exited := slices.ContainsFunc(notes.Exits, func(e history.Said[history.Exit]) bool {
+	exited := slices.ContainsFunc(notes.Exits, func(e history.Observed[history.Exit]) bool {
 		return e.Node == c.Node && e.Index > c.Index
 	})
 	// Only a later line ends the report of a Rust panic, and its first line does not even have the message.
@@ -138,10 +140,10 @@ var backtrace = regexp.MustCompile(`^note: .*RUST_BACKTRACE|^\s+(\d+:|at) `)
 
 // Cause returns the crash that ended a process. Other crashes may have preceded the exit: servers recover from panics,
 // and go on after a race or a warning. Unless a crash is final by its kind, it must be the last thing in the log.
-func Cause(notes *history.Notes, all []Crash, e history.Said[history.Exit]) (Crash, bool) {
+func Cause(notes *history.Notes, all []Crash, e history.Observed[history.Exit]) (Crash, bool) {
 	for _, c := range slices.Backward(all) {
 		before := c.Node == e.Node && c.Index < e.Index && e.At <= c.At+exitDelay
-		if !before || !sameProcess(notes, c.Said, e.Index, e.At) {
+		if !before || !sameProcess(notes, c.Observed, e.Index, e.At) {
 			continue
 		}
 		if c.ends() || c.endsLog(e.What.Log) {

@@ -16,7 +16,7 @@ const nilDereference = "runtime error: invalid memory address or nil pointer der
 func logged(lines ...string) *history.Notes {
 	notes := &history.Notes{Backtraces: map[int]history.Backtrace{}}
 	for i, line := range lines {
-		notes.Alarms = append(notes.Alarms, history.Said[history.Alarm]{
+		notes.Alarms = append(notes.Alarms, history.Observed[history.Alarm]{
 			Index: i, At: time.Duration(i) * time.Millisecond, Node: "n1", What: history.Alarm{What: "panic", Line: line},
 		})
 	}
@@ -107,23 +107,23 @@ func TestCause(t *testing.T) {
 		deep    = "thread 'main' (19464) has overflowed its stack"
 		aborts  = "fatal runtime error: stack overflow, aborting"
 	)
-	exit := func(index int, at time.Duration, log ...string) history.Said[history.Exit] {
-		return history.Said[history.Exit]{Index: index, Node: "n1", At: at, What: history.Exit{Log: log}}
+	exit := func(index int, at time.Duration, log ...string) history.Observed[history.Exit] {
+		return history.Observed[history.Exit]{Index: index, Node: "n1", At: at, What: history.Exit{Log: log}}
 	}
 	for name, tt := range map[string]struct {
 		alarms []string
-		exits  []history.Said[history.Exit]
+		exits  []history.Observed[history.Exit]
 		cause  string
 	}{
-		"a panic":               {[]string{"panic: oh"}, []history.Said[history.Exit]{exit(5, exitDelay)}, "panic: oh"},
-		"too long after":        {[]string{"panic: oh"}, []history.Said[history.Exit]{exit(5, exitDelay+1)}, ""},
-		"the next process":      {[]string{"panic: oh"}, []history.Said[history.Exit]{exit(5, 1), exit(6, 2)}, ""},
-		"a recovered panic":     {[]string{serving}, []history.Said[history.Exit]{exit(5, 1, serving, "bye")}, ""},
-		"the fatal one of two":  {[]string{serving, "panic: no"}, []history.Said[history.Exit]{exit(5, time.Second)}, "panic: no"},
-		"a fatal line":          {[]string{fatal}, []history.Said[history.Exit]{exit(5, 1, fatal, "more")}, fatal},
-		"a thread, and the end": {[]string{rust}, []history.Said[history.Exit]{exit(5, 1, "note: run with `RUST_BACKTRACE=1`")}, rust},
-		"a stack overflow":      {[]string{deep}, []history.Said[history.Exit]{exit(5, 1, deep, aborts)}, deep},
-		"only a thread":         {[]string{rust}, []history.Said[history.Exit]{exit(5, 1, rust, "out of luck")}, ""},
+		"a panic":               {[]string{"panic: oh"}, []history.Observed[history.Exit]{exit(5, exitDelay)}, "panic: oh"},
+		"too long after":        {[]string{"panic: oh"}, []history.Observed[history.Exit]{exit(5, exitDelay+1)}, ""},
+		"the next process":      {[]string{"panic: oh"}, []history.Observed[history.Exit]{exit(5, 1), exit(6, 2)}, ""},
+		"a recovered panic":     {[]string{serving}, []history.Observed[history.Exit]{exit(5, 1, serving, "bye")}, ""},
+		"the fatal one of two":  {[]string{serving, "panic: no"}, []history.Observed[history.Exit]{exit(5, time.Second)}, "panic: no"},
+		"a fatal line":          {[]string{fatal}, []history.Observed[history.Exit]{exit(5, 1, fatal, "more")}, fatal},
+		"a thread, and the end": {[]string{rust}, []history.Observed[history.Exit]{exit(5, 1, "note: run with `RUST_BACKTRACE=1`")}, rust},
+		"a stack overflow":      {[]string{deep}, []history.Observed[history.Exit]{exit(5, 1, deep, aborts)}, deep},
+		"only a thread":         {[]string{rust}, []history.Observed[history.Exit]{exit(5, 1, rust, "out of luck")}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			notes := logged(tt.alarms...)

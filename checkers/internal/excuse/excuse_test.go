@@ -26,13 +26,13 @@ func run(events ...event) *Ledger {
 	return l
 }
 
-func said[T any](list *[]history.Said[T], node string, at time.Duration, what T) {
-	*list = append(*list, history.Said[T]{Node: node, At: at, What: what})
+func observed[T any](list *[]history.Observed[T], node string, at time.Duration, what T) {
+	*list = append(*list, history.Observed[T]{Node: node, At: at, What: what})
 }
 
 func faultAt(from, to time.Duration, impact history.Impact) event {
 	return func(l *Ledger) {
-		l.notes.Faults = append(l.notes.Faults, history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Confirmed: true, Took: impact})
+		l.notes.Faults = append(l.notes.Faults, history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Confirmed: true, Impact: impact})
 	}
 }
 
@@ -40,11 +40,11 @@ func faultAt(from, to time.Duration, impact history.Impact) event {
 func fault(impact history.Impact) event { return faultAt(10*s, 12*s, impact) }
 
 func won(node string, term uint64, at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Claims, node, at, history.Claim{Term: term}) }
+	return func(l *Ledger) { observed(&l.notes.Claims, node, at, history.Claim{Term: term}) }
 }
 
 func follows(node string, term uint64, at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Statuses, node, at, history.Status{Role: "follower", Term: term}) }
+	return func(l *Ledger) { observed(&l.notes.Statuses, node, at, history.Status{Role: "follower", Term: term}) }
 }
 
 // succeeds is an election of which both nodes learn at once.
@@ -57,65 +57,67 @@ func succeeds(node string, term uint64, at time.Duration) event {
 }
 
 func exited(at time.Duration, log ...string) event {
-	return func(l *Ledger) { said(&l.notes.Exits, "n1", at, history.Exit{Log: log}) }
+	return func(l *Ledger) { observed(&l.notes.Exits, "n1", at, history.Exit{Log: log}) }
 }
 
 func alarmed(at time.Duration, line string) event {
-	return func(l *Ledger) { said(&l.notes.Alarms, "n1", at, history.Alarm{What: "panic", Line: line}) }
+	return func(l *Ledger) { observed(&l.notes.Alarms, "n1", at, history.Alarm{What: "panic", Line: line}) }
 }
 
 func named(alias string, at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Aliases, "n1", at, history.Alias{Alias: alias}) }
+	return func(l *Ledger) { observed(&l.notes.Aliases, "n1", at, history.Alias{Alias: alias}) }
 }
 
 func rejoined(l *Ledger) {
-	said(&l.notes.Memberships, "", 14*s, history.Members{Nodes: []string{"n1", "n2"}})
+	observed(&l.notes.Memberships, "", 14*s, history.Members{Nodes: []string{"n1", "n2"}})
 }
 
-func exitedEarly(l *Ledger) { said(&l.notes.EarlyExits, "n1", 10*s, history.Exit{}) }
+func exitedEarly(l *Ledger) { observed(&l.notes.EarlyExits, "n1", 10*s, history.Exit{}) }
 
 func installed(index uint64, at time.Duration) event {
 	return func(l *Ledger) {
-		said(&l.notes.Told, "n1", at, history.Told{What: history.ToldInstalledSnapshot, SnapshotIndex: index})
+		observed(&l.notes.LoggedSteps, "n1", at, history.Step{What: history.StepInstalledSnapshot, SnapshotIndex: index})
 	}
 }
 
 func saved(index uint64, at time.Duration) event {
 	return func(l *Ledger) {
-		said(&l.notes.Told, "n1", at, history.Told{What: history.ToldSavedSnapshot, SnapshotIndex: index})
+		observed(&l.notes.LoggedSteps, "n1", at, history.Step{What: history.StepSavedSnapshot, SnapshotIndex: index})
 	}
 }
 
 func snapshot(at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldInstalledSnapshot}) }
+	return func(l *Ledger) {
+		observed(&l.notes.LoggedSteps, "n1", at, history.Step{What: history.StepInstalledSnapshot})
+	}
 }
 
 func acked(index uint64, at time.Duration) event {
 	return func(l *Ledger) {
-		said(&l.notes.Messages, "n1", at, history.Message{Type: history.MessageAck, Index: index, Sent: at})
+		observed(&l.notes.Messages, "n1", at, history.Message{Type: history.MessageAck, Index: index, Sent: at})
 	}
 }
 
 func answered(term uint64, at time.Duration) event {
 	return func(l *Ledger) {
-		said(&l.notes.Messages, "n1", at, history.Message{Type: history.MessageAck, Term: term, Asked: at, Sent: at})
+		observed(&l.notes.Messages, "n1", at, history.Message{Type: history.MessageAck, Term: term, Asked: at, Sent: at})
 	}
 }
 
 func committed(index uint64, at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Statuses, "n1", at, history.Status{Commit: index}) }
+	return func(l *Ledger) { observed(&l.notes.Statuses, "n1", at, history.Status{Commit: index}) }
 }
 
 func sentSnapshot(index uint64, at time.Duration) event {
 	return func(l *Ledger) {
-		said(&l.notes.Messages, "n2", at, history.Message{Type: history.MessageSnapshot, To: "n1", Index: index, Sent: at})
+		observed(&l.notes.Messages, "n2", at, history.Message{Type: history.MessageSnapshot, To: "n1", Index: index, Sent: at})
 	}
 }
 
 func held(from, to time.Duration) event { return faultAt(from, to, history.Impact{Frozen: n1}) }
 
 func followsAgain(at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Told, "n1", at, history.Told{What: history.ToldFollower}) }
+	return func(l *Ledger) { observed(&l.notes.LoggedSteps, "n1", at, history.Step{What: history.StepFollower}) }
 }
 
 // handsOver is an attempt of n1, the only leader, that fails after a second.
@@ -128,19 +130,19 @@ func handsOver(at time.Duration) event {
 }
 
 func trait(t history.Trait) event     { return func(l *Ledger) { l.notes.Test.Traits[t] = true } }
-func tap(t history.Tap) event         { return func(l *Ledger) { said(&l.notes.Taps, "", 0, t) } }
+func tap(t history.Tap) event         { return func(l *Ledger) { observed(&l.notes.Taps, "", 0, t) } }
 func machine(m history.Machine) event { return func(l *Ledger) { l.notes.Machine = &m } }
 
 // stalled is the longest stall of a run, and ends at 10 s.
-func stalled(took time.Duration) event {
+func stalled(elapsed time.Duration) event {
 	return func(l *Ledger) {
-		machine(history.Machine{LateMax: took})(l)
-		said(&l.notes.Stalls, "", 10*s, history.Stall{Took: took})
+		machine(history.Machine{LateMax: elapsed})(l)
+		observed(&l.notes.Stalls, "", 10*s, history.Stall{Elapsed: elapsed})
 	}
 }
 
 func ledBy(leader string, at time.Duration) event {
-	return func(l *Ledger) { said(&l.notes.Statuses, "n1", at, history.Status{Leader: leader}) }
+	return func(l *Ledger) { observed(&l.notes.Statuses, "n1", at, history.Status{Leader: leader}) }
 }
 
 func paused(node string) event {
@@ -221,7 +223,7 @@ func raced(l *Ledger, high, low history.Message, entered, led time.Duration) boo
 }
 
 func voters(at time.Duration, nodes ...string) event {
-	return func(l *Ledger) { said(&l.notes.Voters, "n1", at, history.Members{Nodes: nodes}) }
+	return func(l *Ledger) { observed(&l.notes.Voters, "n1", at, history.Members{Nodes: nodes}) }
 }
 
 func onlyN2Votes(at time.Duration) event { return voters(at, "n2", "n3") }
@@ -235,7 +237,7 @@ func uncertain(from time.Duration, events ...event) bool {
 }
 
 func waited(node string, share float64) event {
-	return func(l *Ledger) { said(&l.notes.CPUWaits, node, 20*s, history.CPUWait{Over: 10 * s, Share: share}) }
+	return func(l *Ledger) { observed(&l.notes.CPUWaits, node, 20*s, history.CPUWait{Over: 10 * s, Share: share}) }
 }
 
 var lateController = machine(history.Machine{LateP99: s, LateMax: s})
@@ -295,7 +297,7 @@ var (
 	version   = fault(history.Impact{Version: n1})
 	upgrade   = fault(history.Impact{Version: n1, Upgraded: n1})
 	idleKill  = func(l *Ledger) { kill(l); l.notes.Faults[0].Nothing = true }
-	replace   = func(l *Ledger) { said(&l.notes.Memberships, "", 11*s, history.Members{Nodes: []string{"n2"}}) }
+	replace   = func(l *Ledger) { observed(&l.notes.Memberships, "", 11*s, history.Members{Nodes: []string{"n2"}}) }
 	loads     = func(l *Ledger) { l.notes.Phases = []history.Span{{Phase: history.PhaseLoad, From: 3 * s}} }
 	busy      = machine(history.Machine{Others: 0.26})
 	consul    = trait(history.SessionTimers)
@@ -381,7 +383,7 @@ func TestBoundaries(t *testing.T) {
 		},
 		Election: {
 			begins(10*s, deposed), ends(12*s, deposed), ends(11*s, deposed, func(l *Ledger) { l.notes.Test.Speed = 2 }),
-			ends(11*s, won("n2", 2, 10*s), func(l *Ledger) { said(&l.notes.Statuses, "n1", 11*s, history.Status{Term: 2, Leader: "n2"}) }),
+			ends(11*s, won("n2", 2, 10*s), func(l *Ledger) { observed(&l.notes.Statuses, "n1", 11*s, history.Status{Term: 2, Leader: "n2"}) }),
 		},
 		NearElection: {begins(8*s, deposed), ends(12*s, deposed)},
 		BusyMachine: {

@@ -168,7 +168,7 @@ func (l *Ledger) GaveUp(c crash.Crash) bool {
 
 // ExitedOnPurpose decides [FatalError] for an exit, and counts it. The crash that caused the exit must name the error
 // or, if there is none, the last lines of the log.
-func (l *Ledger) ExitedOnPurpose(e history.Said[history.Exit]) bool {
+func (l *Ledger) ExitedOnPurpose(e history.Observed[history.Exit]) bool {
 	deliberate := !slices.ContainsFunc(e.What.Log, crash.Accidental)
 	says := func(pattern *regexp.Regexp) bool { return slices.ContainsFunc(e.What.Log, pattern.MatchString) }
 	if c, ok := l.CauseOf(e); ok {
@@ -179,7 +179,7 @@ func (l *Ledger) ExitedOnPurpose(e history.Said[history.Exit]) bool {
 }
 
 // CauseOf returns the crash that caused an exit. It decides [ToleratedPanic] if that crash is tolerated.
-func (l *Ledger) CauseOf(e history.Said[history.Exit]) (crash.Crash, bool) {
+func (l *Ledger) CauseOf(e history.Observed[history.Exit]) (crash.Crash, bool) {
 	if l.crashes == nil {
 		l.crashes = crash.All(l.notes)
 	}

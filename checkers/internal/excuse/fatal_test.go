@@ -49,7 +49,7 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 		}
 	}
 	causes := func(at time.Duration) bool {
-		_, ok := run(alarmed(0, invariant)).CauseOf(history.Said[history.Exit]{Index: 1, Node: "n1", At: at})
+		_, ok := run(alarmed(0, invariant)).CauseOf(history.Observed[history.Exit]{Index: 1, Node: "n1", At: at})
 		return ok
 	}
 	n2 := []string{"n2"}

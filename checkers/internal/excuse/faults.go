@@ -19,7 +19,7 @@ func (l *Ledger) during(selects func(history.Impact) []string) (all []Window) {
 		if f.Nothing {
 			continue
 		}
-		for _, node := range selects(f.Took) {
+		for _, node := range selects(f.Impact) {
 			all = append(all, windowOf(f, node))
 		}
 	}
@@ -80,9 +80,9 @@ func Restarts(l *Ledger) []Window {
 		if f.Nothing {
 			continue
 		}
-		for _, node := range f.Took.Version { // the node runs while the fault is held
+		for _, node := range f.Impact.Version { // the node runs while the fault is held
 			all = append(all, Window{Node: node, From: f.Began, To: f.InForce})
-			if !slices.Contains(f.Took.Upgraded, node) {
+			if !slices.Contains(f.Impact.Upgraded, node) {
 				all = append(all, Window{Node: node, From: f.Healing, To: f.Healed})
 			}
 		}
@@ -95,7 +95,7 @@ func Restarts(l *Ledger) []Window {
 func (l *Ledger) Ended(node string, ran time.Duration) time.Duration {
 	at := history.Never
 	for _, f := range l.notes.Faults {
-		switch t := f.Took; {
+		switch t := f.Impact; {
 		case !f.Confirmed || f.Began < ran:
 		case slices.Contains(t.Killed, node) && slices.Contains(t.Disk, node): // it may run on with a failing disk
 			at = min(at, f.Healed)
@@ -225,7 +225,7 @@ func notFull(t history.Impact, nodes []string) []string {
 
 func lostSyncedData(l *Ledger) []Window {
 	all := slices.DeleteFunc(l.during(erased), func(w Window) bool { // a replacement is empty too, but is a new member
-		return slices.ContainsFunc(l.notes.Memberships, func(m history.Said[history.Members]) bool {
+		return slices.ContainsFunc(l.notes.Memberships, func(m history.Observed[history.Members]) bool {
 			return !slices.Contains(m.What.Nodes, w.Node)
 		})
 	})
@@ -247,7 +247,7 @@ func mixedVersions(l *Ledger) []Window {
 func powerFailures(l *Ledger) []Window {
 	all := failedDisks(l)
 	for _, f := range l.notes.Faults {
-		for _, node := range f.Took.Unsynced {
+		for _, node := range f.Impact.Unsynced {
 			if !f.Nothing {
 				all = append(all, Window{Node: node, From: f.Began, To: f.Healing})
 			}
@@ -292,7 +292,7 @@ func recentFaults(l *Ledger) (all []Window) {
 		if f.Nothing {
 			continue
 		}
-		for _, node := range leftBehind(f.Took, l.leadersDuring(f.Began, after(f.Healed, catchUp))) {
+		for _, node := range leftBehind(f.Impact, l.leadersDuring(f.Began, after(f.Healed, catchUp))) {
 			all = append(all, Window{Node: node, From: f.Began, To: f.Healed})
 		}
 	}
@@ -340,9 +340,9 @@ func (l *Ledger) disconnections() (all []Window) {
 		if f.Nothing {
 			continue
 		}
-		nodes := disconnected(f.Took)
-		endsNone := f.Maintenance() || f.Took.Held || onlyStopsWrites(f.Took)
-		if namesNoNode := !f.Took.Spares(AnyNode); namesNoNode && !endsNone {
+		nodes := disconnected(f.Impact)
+		endsNone := f.Maintenance() || f.Impact.Held || onlyStopsWrites(f.Impact)
+		if namesNoNode := !f.Impact.Spares(AnyNode); namesNoNode && !endsNone {
 			nodes = []string{AnyNode}
 		}
 		for _, node := range nodes {

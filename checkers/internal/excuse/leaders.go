@@ -81,7 +81,7 @@ func (l *Ledger) leaders() []reign {
 	return l.reigns
 }
 
-func (l *Ledger) statusesSince(at time.Duration) []history.Said[history.Status] {
+func (l *Ledger) statusesSince(at time.Duration) []history.Observed[history.Status] {
 	all := l.notes.Statuses
 	return all[sort.Search(len(all), func(i int) bool { return all[i].At >= at }):]
 }
@@ -154,7 +154,7 @@ func LateAnswers(l *Ledger) (all []Window) {
 				continue
 			}
 			w := r.handover()
-			switch t := f.Took; {
+			switch t := f.Impact; {
 			case slices.ContainsFunc(slices.Concat(t.Slow, t.Lossy), toLeader):
 				all = append(all, w)
 			case slices.ContainsFunc(t.Cut, toLeader) && f.Healing <= w.To:
@@ -186,7 +186,7 @@ func RepeatedTransfers(l *Ledger) (all []Window) {
 func (l *Ledger) hinderedTransfers(r reign) (n int) {
 	for _, f := range l.notes.Faults {
 		inReign := r.won <= f.Began && f.Began < r.replaced
-		if !f.Took.Transfer || f.Nothing || !inReign {
+		if !f.Impact.Transfer || f.Nothing || !inReign {
 			continue
 		}
 		hindered := func(node string) bool { return node != r.node && l.Covers(delayed, node, f.Began, f.Began) }

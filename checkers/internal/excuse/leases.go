@@ -90,7 +90,7 @@ func (l *Ledger) Explain(e Expiry) *Rule {
 // onlyDiskHung reports whether a slow disk was the only fault of a leader during its handover.
 func (l *Ledger) onlyDiskHung(r reign) (hung bool) {
 	for _, f := range l.notes.Faults {
-		t := f.Took
+		t := f.Impact
 		if f.Nothing || !r.handover().overlaps(f.Began, f.Healed) {
 			continue
 		}
@@ -111,7 +111,7 @@ func (l *Ledger) promotedLate(e Expiry) bool {
 	reigns := l.leaders()
 	for _, r := range reigns {
 		for _, f := range l.notes.Faults {
-			heldAtElection := f.Confirmed && slices.Contains(f.Took.Frozen, r.node) && (f.InForce-r.won).Abs() <= margin
+			heldAtElection := f.Confirmed && slices.Contains(f.Impact.Frozen, r.node) && (f.InForce-r.won).Abs() <= margin
 			if !heldAtElection || f.Healing < r.replaced-margin {
 				continue
 			}
@@ -158,7 +158,7 @@ func (l *Ledger) reachedLeader(r Renewal) bool {
 func (l *Ledger) resumed(r reign) time.Duration {
 	at := r.handover().From
 	for _, f := range l.notes.Faults {
-		if f.Confirmed && slices.Contains(f.Took.Paused, r.node) && f.InForce <= r.replaced && r.replaced <= f.Healing {
+		if f.Confirmed && slices.Contains(f.Impact.Paused, r.node) && f.InForce <= r.replaced && r.replaced <= f.Healing {
 			at = max(at, f.Healing)
 		}
 	}
@@ -204,10 +204,11 @@ func (l *Ledger) outstayed(r reign, at time.Duration) bool {
 
 	toLeader := func(link history.Link) bool { return link.To == r.node }
 	return !slices.ContainsFunc(l.notes.Faults, func(f history.Fault) bool {
-		took := f.Took
+		impact := f.Impact
 		// The impact of a stall at a failpoint does not name the node.
-		delaysTimers := took.Held || slices.Contains(slices.Concat(took.Down, took.Frozen, took.Disk, took.Clock), r.node)
-		delaysAnswers := slices.ContainsFunc(slices.Concat(took.Slow, took.Lossy, took.Garbled), toLeader)
+		delaysTimers := impact.Held ||
+			slices.Contains(slices.Concat(impact.Down, impact.Frozen, impact.Disk, impact.Clock), r.node)
+		delaysAnswers := slices.ContainsFunc(slices.Concat(impact.Slow, impact.Lossy, impact.Garbled), toLeader)
 		return f.Began <= at && from <= f.Healed && (delaysTimers || delaysAnswers)
 	})
 }
@@ -238,9 +239,9 @@ func (l *Ledger) isolated(node string, from, to time.Duration) bool {
 			return false
 		}
 		reached := func(other string) bool {
-			return other != node && !slices.Contains(f.Took.Cut, history.Link{From: node, To: other})
+			return other != node && !slices.Contains(f.Impact.Cut, history.Link{From: node, To: other})
 		}
-		return slices.Contains(f.Took.Unplugged, node) || len(members) > 0 && !slices.ContainsFunc(members, reached)
+		return slices.Contains(f.Impact.Unplugged, node) || len(members) > 0 && !slices.ContainsFunc(members, reached)
 	})
 }
 
@@ -282,7 +283,7 @@ func (l *Ledger) retried(r reign, e Expiry) bool {
 // whether the session ended when the same process retried that. Such a leader refuses proposals, even if it stays.
 func (l *Ledger) retriedAfterTransfer(e Expiry) bool {
 	for _, f := range l.notes.Faults {
-		if !f.Took.Transfer || f.Nothing {
+		if !f.Impact.Transfer || f.Nothing {
 			continue
 		}
 		transfer := Window{From: f.Began, To: min(f.InForce, f.Healed)}

@@ -47,8 +47,8 @@ func starved(l *Ledger) []Window {
 		return wholeRun(fmt.Sprintf(prefix+"in 1 %% of measurements, sunder itself ran %s late or later",
 			m.LateP99.Round(time.Millisecond)))
 	}
-	return l.stalls(starvedMost+1, func(took time.Duration) string {
-		return fmt.Sprintf(prefix+"sunder itself once ran %s late", took.Round(time.Millisecond))
+	return l.stalls(starvedMost+1, func(elapsed time.Duration) string {
+		return fmt.Sprintf(prefix+"sunder itself once ran %s late", elapsed.Round(time.Millisecond))
 	})
 }
 
@@ -116,21 +116,21 @@ func (l *Ledger) CauseDuring(r *Rule, from, to time.Duration) string {
 
 // stalls returns a window for each stall of at least some length, which lasts until the nodes have caught up. A stall
 // that was recorded without its time covers the whole run.
-func (l *Ledger) stalls(least time.Duration, cause func(took time.Duration) string) (all []Window) {
+func (l *Ledger) stalls(least time.Duration, cause func(elapsed time.Duration) string) (all []Window) {
 	if m := l.notes.Machine; m != nil && m.LateMax >= least && len(l.notes.Stalls) == 0 {
 		return wholeRun(cause(m.LateMax))
 	}
 	for _, s := range l.notes.Stalls {
-		if took := s.What.Took; took >= least {
-			all = append(all, Window{AnyNode, s.At - took - margin, after(s.At, catchUp), cause(took)})
+		if elapsed := s.What.Elapsed; elapsed >= least {
+			all = append(all, Window{AnyNode, s.At - elapsed - margin, after(s.At, catchUp), cause(elapsed)})
 		}
 	}
 	return all
 }
 
 func (l *Ledger) stalled(least time.Duration) []Window {
-	return l.stalls(least, func(took time.Duration) string {
-		return fmt.Sprintf("the machine once stalled for %.3f s", took.Seconds())
+	return l.stalls(least, func(elapsed time.Duration) string {
+		return fmt.Sprintf("the machine once stalled for %.3f s", elapsed.Seconds())
 	})
 }
 

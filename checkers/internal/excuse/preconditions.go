@@ -172,8 +172,8 @@ var delayed = &Rule{windows: delayedNodes}
 
 func delayedNodes(l *Ledger) (all []Window) {
 	for _, f := range l.notes.Faults {
-		nodes := slices.Concat(f.Took.Down, f.Took.Frozen, f.Took.Disk)
-		for _, link := range slices.Concat(f.Took.Cut, f.Took.Lossy, f.Took.Slow) {
+		nodes := slices.Concat(f.Impact.Down, f.Impact.Frozen, f.Impact.Disk)
+		for _, link := range slices.Concat(f.Impact.Cut, f.Impact.Lossy, f.Impact.Slow) {
 			nodes = append(nodes, link.From, link.To)
 		}
 		for _, node := range nodes {
@@ -196,10 +196,10 @@ func (l *Ledger) CandidacyRaced(node string, high, low history.Message, led time
 		return true
 	}
 
-	followed := slices.ContainsFunc(l.notes.Told, func(t history.Said[history.Told]) bool {
-		return t.Node == node && t.What.What == history.ToldFollower && t.At >= high.Sent && t.At <= high.Sent+soon
+	followed := slices.ContainsFunc(l.notes.LoggedSteps, func(t history.Observed[history.Step]) bool {
+		return t.Node == node && t.What.What == history.StepFollower && t.At >= high.Sent && t.At <= high.Sent+soon
 	})
-	keptTerm := func(m history.Said[history.Message]) bool {
+	keptTerm := func(m history.Observed[history.Message]) bool {
 		between := m.What.Asked > high.Sent+soon && m.What.Sent < low.Asked
 		return between && m.Node == node && m.What.Term >= high.Term
 	}
@@ -209,8 +209,8 @@ func (l *Ledger) CandidacyRaced(node string, high, low history.Message, led time
 // outdatedSnapshots returns the periods in which the last snapshot that a process has installed was behind its own log.
 func outdatedSnapshots(l *Ledger) (all []Window) {
 	open := map[string]int{} // by node: an index of all
-	for _, t := range l.notes.Told {
-		if t.What.What != history.ToldInstalledSnapshot {
+	for _, t := range l.notes.LoggedSteps {
+		if t.What.What != history.StepInstalledSnapshot {
 			continue
 		}
 		if i, ok := open[t.Node]; ok {

@@ -47,7 +47,7 @@ func dumped(node string, replicators, senders, pipelines, readers int) event {
 		return history.Stack{Count: count, Frames: []history.Frame{{Func: "github.com/hashicorp/raft." + function}}}
 	}
 	return func(l *Ledger) {
-		said(&l.notes.Hangs, node, 12*s, history.Hang{Stacks: []history.Stack{
+		observed(&l.notes.Hangs, node, 12*s, history.Hang{Stacks: []history.Stack{
 			in(replicators, "(*Raft).replicate"),
 			in(senders, "(*netPipeline).AppendEntries"),
 			in(pipelines, "(*netPipeline).decodeResponses"),

@@ -103,14 +103,14 @@ func (l *Ledger) QuorumUncertain(
 		return 2*present <= len(voters)
 	}
 	uncertain := false
-	for _, changes := range [][]history.Said[history.Members]{l.notes.Memberships, l.notes.Voters} {
+	for _, changes := range [][]history.Observed[history.Members]{l.notes.Memberships, l.notes.Voters} {
 		uncertain = uncertain || slices.ContainsFunc(l.configurations(changes, settled, to), lacksMajority)
 	}
 	return l.countIf(uncertain, UncertainQuorum, item)
 }
 
 // configurations returns the lists of nodes that a series of changes gives from from to to. It begins with all nodes.
-func (l *Ledger) configurations(changes []history.Said[history.Members], from, to time.Duration) [][]string {
+func (l *Ledger) configurations(changes []history.Observed[history.Members], from, to time.Duration) [][]string {
 	if len(changes) == 0 {
 		return nil
 	}
@@ -129,8 +129,8 @@ func (l *Ledger) configurations(changes []history.Said[history.Members], from, t
 // unknownVoters needs a finished run to trust the reports, because a change is reported only after it took effect.
 func unknownVoters(l *Ledger) []Window {
 	reports, taps := l.notes.Voters, l.notes.Taps
-	allVote := func(r history.Said[history.Members]) bool { return len(r.What.Nodes) == len(l.notes.MembersAt(-1)) }
-	someLack := func(r history.Said[history.Members]) bool { return !allVote(r) }
+	allVote := func(r history.Observed[history.Members]) bool { return len(r.What.Nodes) == len(l.notes.MembersAt(-1)) }
+	someLack := func(r history.Observed[history.Members]) bool { return !allVote(r) }
 	_, finished := l.notes.Phase(history.PhaseEnd)
 	if i := slices.IndexFunc(reports, allVote); finished && i >= 0 && !slices.ContainsFunc(reports[i:], someLack) {
 		return []Window{{To: reports[i].At}}
@@ -190,7 +190,7 @@ func tapLosses(l *Ledger) (all []Window) {
 			continue
 		}
 		w := Window{From: tap.At, To: history.Never}
-		if i := slices.IndexFunc(l.notes.Messages, func(m history.Said[history.Message]) bool {
+		if i := slices.IndexFunc(l.notes.Messages, func(m history.Observed[history.Message]) bool {
 			return m.Index > tap.Index && !l.tapMissed(m.Index, m.What.Term)
 		}); i >= 0 {
 			w.To = l.notes.Messages[i].At
@@ -205,7 +205,7 @@ func tapLosses(l *Ledger) (all []Window) {
 func changedVoters(l *Ledger) (all []Window) {
 	from := func(at time.Duration) { all = append(all, Window{From: at, To: history.Never}) }
 	for _, f := range l.notes.Faults {
-		if len(f.Took.Erased)+len(f.Took.Stopped) > 0 {
+		if len(f.Impact.Erased)+len(f.Impact.Stopped) > 0 {
 			from(f.Began)
 		}
 	}

@@ -8,13 +8,13 @@ import (
 )
 
 func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
-	claim := history.Said[history.Claim]{Node: "n1", What: history.Claim{Term: 2}}
+	claim := history.Observed[history.Claim]{Node: "n1", What: history.Claim{Term: 2}}
 	lost, whole := tap(history.Tap{Lost: "gap"}), tap(history.Tap{Lost: "gap", WholeFrom: 5})
 	leads := func(l *Ledger) { // before the loss
-		said(&l.notes.Messages, "n1", 0, history.Message{Type: history.MessageHeartbeat, Term: 2})
+		observed(&l.notes.Messages, "n1", 0, history.Message{Type: history.MessageHeartbeat, Term: 2})
 	}
 	sends := func(node string, at time.Duration) func(*Ledger) {
-		return func(l *Ledger) { said(&l.notes.Messages, node, at, history.Message{}) }
+		return func(l *Ledger) { observed(&l.notes.Messages, node, at, history.Message{}) }
 	}
 	joins := trait(history.JoinsAtLaunch)
 	changes := trait(history.ChangesVoters)

@@ -38,7 +38,7 @@ func (l *Ledger) Erasure(f history.Fault, node string) Window {
 // erasures returns every [Ledger.Erasure] of the faults that may have done something.
 func (l *Ledger) erasures() (all []Window) {
 	for _, f := range l.notes.Faults {
-		for _, node := range f.Took.Erased {
+		for _, node := range f.Impact.Erased {
 			if !f.Nothing {
 				all = append(all, l.Erasure(f, node))
 			}
@@ -72,7 +72,7 @@ func unseenRemovals(l *Ledger) (all []Window) {
 		if json.Unmarshal(f.Evidence, &seen) != nil || !seen.TrustsAnswer {
 			continue
 		}
-		for _, node := range f.Took.Erased {
+		for _, node := range f.Impact.Erased {
 			if at, ok := l.Removed(Window{Node: node, From: f.Began, To: history.Never}); ok {
 				cause := "sunder had erased the disk of " + prose.Quote(node) + ", whose removal was only acknowledged, so " +
 					"it may still have been a voter: repeat the run without replacements, as with --nemesis mix"

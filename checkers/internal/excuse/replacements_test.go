@@ -15,7 +15,7 @@ func TestAReplacementThatOutlastsItsHeal(t *testing.T) {
 		l.notes.Faults[0].Evidence = json.RawMessage(`{"replaced":["n1"],"removal":"indeterminate: timeout"}`)
 	}
 	members := func(at time.Duration, nodes ...string) event {
-		return func(l *Ledger) { said(&l.notes.Memberships, "", at, history.Members{Nodes: nodes}) }
+		return func(l *Ledger) { observed(&l.notes.Memberships, "", at, history.Members{Nodes: nodes}) }
 	}
 	removed, added := members(14*s, "n2"), members(16*s, "n1", "n2")
 	late := []event{named("old", s), erase, requested, removed, added, succeeded(t, "read")}

@@ -8,15 +8,15 @@ import (
 
 // VoteSuperseded decides [SupersededVote] for a node whose disk has the term stored, and no vote in the claimed term.
 // A vote that was superseded is sent only after the node has left the term, so the node never follows its winner.
-func (l *Ledger) VoteSuperseded(node string, stored uint64, claim history.Said[history.Claim]) bool {
+func (l *Ledger) VoteSuperseded(node string, stored uint64, claim history.Observed[history.Claim]) bool {
 	term := claim.What.Term
-	follows := func(s history.Said[history.Status]) bool {
+	follows := func(s history.Observed[history.Status]) bool {
 		return s.Node == node && !s.What.Vague && s.What.Term == term && s.What.Leader == claim.Node
 	}
-	acknowledges := func(m history.Said[history.Message]) bool { // without an index, it may answer a deposed leader
+	acknowledges := func(m history.Observed[history.Message]) bool { // without an index, it may answer a deposed leader
 		return m.Node == node && m.What.Type == history.MessageAck && m.What.Term == term && m.What.Index > 0
 	}
-	votes := func(m history.Said[history.Message]) bool {
+	votes := func(m history.Observed[history.Message]) bool {
 		return m.Node == node && m.What.Type == history.MessageVote && m.What.Term == term && m.What.To == claim.Node
 	}
 	if l.tapSawElection(claim) && !slices.ContainsFunc(l.notes.Messages, votes) {
@@ -28,7 +28,7 @@ func (l *Ledger) VoteSuperseded(node string, stored uint64, claim history.Said[h
 
 // tapSawElection reports whether the tap has recorded all votes that won a term. They were sent before the winner's
 // first message as leader, and before its claim.
-func (l *Ledger) tapSawElection(claim history.Said[history.Claim]) bool {
+func (l *Ledger) tapSawElection(claim history.Observed[history.Claim]) bool {
 	term := claim.What.Term
 	for _, m := range l.notes.Messages {
 		if m.Node == claim.Node && m.What.Term == term && m.What.Type.FromLeader() {

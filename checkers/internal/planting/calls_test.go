@@ -472,12 +472,12 @@ func phantomWakeup(r *rand.Rand, s *site) *violation {
 	if !ok {
 		return nil
 	}
-	said := decode[history.Woken](wait.Return.Value)
-	if said.Value == "" {
+	reported := decode[history.Woken](wait.Return.Value)
+	if reported.Value == "" {
 		return nil
 	}
-	said.Value = "987654321987"
-	return replacing(with(wait.Return, said))
+	reported.Value = "987654321987"
+	return replacing(with(wait.Return, reported))
 }
 
 // droppedWakeup adds a wait that is not woken, although the next version of its key was shown a second before its end.
@@ -486,21 +486,21 @@ func droppedWakeup(r *rand.Rand, s *site) *violation {
 	if !ok {
 		return nil
 	}
-	asked, said := decode[history.Awaited](wait.Call.Value), decode[history.Woken](wait.Return.Value)
+	asked, reported := decode[history.Awaited](wait.Call.Value), decode[history.Woken](wait.Return.Value)
 	wait = s.twin(wait)
 	wait.Return.At, wait.Return.Stamp = wait.Call.At+time.Duration(asked.Patience)*time.Millisecond, history.Stamp{}
 	if slices.ContainsFunc(s.notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(f.Took.Down, wait.Call.Node) && f.Began <= wait.Return.At && wait.Call.At <= f.Healed
+		return slices.Contains(f.Impact.Down, wait.Call.Node) && f.Began <= wait.Return.At && wait.Call.At <= f.Healed
 	}) {
 		return nil // a node that is down owes no notification
 	}
-	if !said.Woken || wait.Return.At >= s.events[len(s.events)-1].At || !slices.ContainsFunc(s.ops, func(op history.Op) bool {
+	if !reported.Woken || wait.Return.At >= s.events[len(s.events)-1].At || !slices.ContainsFunc(s.ops, func(op history.Op) bool {
 		return op.Call.Key == wait.Call.Key && op.Return.Kind == history.OK && op.Return.Stamp.Version > asked.Version &&
 			max(op.Return.At, wait.Call.At) < wait.Return.At-time.Second
 	}) {
 		return nil
 	}
-	return &violation{added: []history.Event{wait.Call, with(wait.Return, history.Woken{Version: min(said.Version, asked.Version)})}}
+	return &violation{added: []history.Event{wait.Call, with(wait.Return, history.Woken{Version: min(reported.Version, asked.Version)})}}
 }
 
 // secondHolder grants a lock to a second client at the same time and with the same token, until it is released.

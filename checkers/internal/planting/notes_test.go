@@ -37,14 +37,14 @@ func secondClaim(r *rand.Rand, s *site) *violation {
 func secondLeaderAtOnce(r *rand.Rand, s *site) *violation {
 	from := s.moment(r)
 	to := from + time.Second
-	var leader history.Said[history.Status]
+	var leader history.Observed[history.Status]
 	for _, status := range s.notes.Statuses {
 		if status.At <= to && (status.What.Role == "leader" || status.Node == leader.Node) {
 			leader = status
 		}
 	}
 	if leader.What.Role != "leader" || leader.At > from || slices.ContainsFunc(s.notes.Faults, func(f history.Fault) bool {
-		return slices.Contains(f.Took.Down, leader.Node) && f.Began <= to && from <= f.Healed
+		return slices.Contains(f.Impact.Down, leader.Node) && f.Began <= to && from <= f.Healed
 	}) {
 		return nil
 	}

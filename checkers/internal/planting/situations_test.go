@@ -59,8 +59,8 @@ func afterElections(n *history.Notes) (all []period) {
 // afterErrors has the faults in which a disk returns errors, from their start.
 func afterErrors(n *history.Notes) (all []period) {
 	for _, f := range n.Faults {
-		for _, node := range f.Took.Disk {
-			if f.Confirmed && (slices.Contains(f.Took.Erring, node) || slices.Contains(f.Took.Down, node)) {
+		for _, node := range f.Impact.Disk {
+			if f.Confirmed && (slices.Contains(f.Impact.Erring, node) || slices.Contains(f.Impact.Down, node)) {
 				all = append(all, period{node, f.Began, f.Healed + aftermath})
 			}
 		}

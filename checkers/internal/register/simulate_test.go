@@ -30,8 +30,8 @@ func (l load) run(r *rand.Rand) []Op {
 	for i := range all {
 		c := r.IntN(l.clients)
 		call := free[c] + r.Int64N(200)
-		took := 2 + r.Int64N(2000)
-		p := pending{Op{Call: call, Return: call + took, Value: Value(i + 1), ID: uint32(i)}, call + r.Int64N(took+1)}
+		elapsed := 2 + r.Int64N(2000)
+		p := pending{Op{Call: call, Return: call + elapsed, Value: Value(i + 1), ID: uint32(i)}, call + r.Int64N(elapsed+1)}
 		free[c] = p.Return + 1
 		if l.values > 0 {
 			p.Value = 1 + Value(r.IntN(l.values))
@@ -63,7 +63,7 @@ func (l load) run(r *rand.Rand) []Op {
 	}
 	slices.SortStableFunc(order, func(a, b int32) int { return cmp.Compare(all[a].at, all[b].at) })
 	state, version := Absent, uint64(0)
-	told := func() uint64 {
+	logged := func() uint64 {
 		if state == Absent || r.Float64() >= l.versions {
 			return 0
 		}
@@ -74,7 +74,7 @@ func (l load) run(r *rand.Rand) []Op {
 		switch {
 		case p.Action == Read:
 			p.Value = state
-			p.Version = told()
+			p.Version = logged()
 			continue
 		case p.Action == Swap && r.Float64() < l.differ:
 			p.Old = Value(r.IntN(max(l.values, l.ops) + 1))
@@ -93,7 +93,7 @@ func (l load) run(r *rand.Rand) []Op {
 		state = p.Value
 		version += 1 + r.Uint64N(3)
 		if p.Return != Never {
-			p.Version = told()
+			p.Version = logged()
 		}
 	}
 	ops := make([]Op, l.ops)

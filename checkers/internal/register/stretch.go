@@ -137,7 +137,9 @@ func (d decider) staged(ops []Op) Decision {
 		return d.auto(ops)
 	}
 	values := brief.auto(renumber(withoutVersions(part))).Result
-	return Decision{Result: porcupine.Illegal, Engine: checking.CompactEngine, ByValue: values == porcupine.Illegal, stretch: part}
+	return Decision{
+		Result: porcupine.Illegal, Engine: checking.CompactEngine, ByValue: values == porcupine.Illegal, stretch: part,
+	}
 }
 
 // causeFactor is how many times as long as the first search the search for a violation's cause may take. Without

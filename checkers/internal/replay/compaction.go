@@ -45,7 +45,7 @@ func (all markLimits) accumulated() markLimits {
 // it is assumed to do so once an answer has no other explanation.
 func markLimitsOf(calls []call, run conditions) (all, unrecorded markLimits) {
 	for _, f := range run.faults {
-		if !f.Took.Past {
+		if !f.Impact.Past {
 			continue
 		}
 		// A fault compacts up to the newest revision of a member. All later answers are at least as new.

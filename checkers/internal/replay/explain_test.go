@@ -52,8 +52,8 @@ func TestLeasesCompactionsAndRefusals(t *testing.T) {
 	revived := leased(accepted(revoke, 3, 2*s), accepted(keepAlive, 0, 3*s))
 	compacted := written(refusal(readAt(2), history.Compacted, 3*s))
 	election := handover(2*s, 7*s)
-	fault := func(at time.Duration, took history.Impact) conditions {
-		return conditions{faults: []history.Fault{{Began: at, InForce: at, Healing: at, Healed: at, Took: took}}}
+	fault := func(at time.Duration, impact history.Impact) conditions {
+		return conditions{faults: []history.Fault{{Began: at, InForce: at, Healing: at, Healed: at, Impact: impact}}}
 	}
 	// Indeterminate grants, each of which can explain one revoke.
 	regranted := func(grants, revokes int) (calls []Call) {
@@ -162,10 +162,10 @@ func TestAutoCompactionOf(t *testing.T) {
 func handover(from, to time.Duration) conditions {
 	const margin = 500 * time.Millisecond
 	return conditionsOf(&history.Notes{
-		Claims: []history.Said[history.Claim]{
+		Claims: []history.Observed[history.Claim]{
 			{Node: "n1", What: history.Claim{Term: 1}}, {Node: "n2", At: from + margin, What: history.Claim{Term: 2}},
 		},
-		Statuses: []history.Said[history.Status]{{Node: "n1", At: to - margin, What: history.Status{Term: 2}}},
+		Statuses: []history.Observed[history.Status]{{Node: "n1", At: to - margin, What: history.Status{Term: 2}}},
 	})
 }
 
@@ -231,7 +231,7 @@ func TestRenewalAfterRevocation(t *testing.T) {
 			at(c.reader, read("a", "", 0, 1, 2*s)), at(c.renewer, accepted(mvcc.Op{KeepAlive: lease}, 0, 3*s)),
 		}
 		r := replay(t.Context(), calls, conditionsOf(&history.Notes{
-			Test: &history.Test{Target: c.target}, Claims: []history.Said[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}},
+			Test: &history.Test{Target: c.target}, Claims: []history.Observed[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}},
 		}))
 		require.Equal(t, c.legal, r.Found == nil, name)
 		require.Equal(t, c.legal, r.Excused[excuse.FastKeepAlive.Name] == 1, name)

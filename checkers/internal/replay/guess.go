@@ -90,9 +90,9 @@ func (p *plan) candidates(at int64, w *world, trusting bool) (next []*world) {
 		c := p.calls[p.indeterminate[place]]
 		results, ok := outcomes(*c.Op, w.store)
 		p.tooManyOutcomes = p.tooManyOutcomes || !ok
-		for _, told := range results {
+		for _, reported := range results {
 			after := *w.store // a shallow copy suffices: the store is copy-on-write
-			result, err := after.ApplyAs(*c.Op, told)
+			result, err := after.ApplyAs(*c.Op, reported)
 			if err != nil || after.Revision != at {
 				continue
 			}
@@ -123,13 +123,13 @@ func outcomes(op mvcc.Op, state *mvcc.Store) (all []mvcc.Result, ok bool) {
 	if !comparesUnknown(op, state) {
 		return oneOutcome, true
 	}
-	for _, told := range []mvcc.Result{{}, {Succeeded: true}} {
-		got, err := state.ApplyAs(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}}, told) // changes nothing
-		if err != nil || got.Succeeded != told.Succeeded {
+	for _, reported := range []mvcc.Result{{}, {Succeeded: true}} {
+		got, err := state.ApplyAs(mvcc.Op{Txn: &mvcc.Txn{If: op.Txn.If}}, reported) // changes nothing
+		if err != nil || got.Succeeded != reported.Succeeded {
 			continue // the known values rule this branch out
 		}
-		paths := []mvcc.Result{told}
-		for _, inner := range branch(op.Txn, told) {
+		paths := []mvcc.Result{reported}
+		for _, inner := range branch(op.Txn, reported) {
 			results, ok := outcomes(inner, state) // nested comparisons also see the state before the call
 			if !ok || len(all)+len(paths)*len(results) > maxWorlds {
 				return nil, false
@@ -137,7 +137,7 @@ func outcomes(op mvcc.Op, state *mvcc.Store) (all []mvcc.Result, ok bool) {
 			var longer []mvcc.Result
 			for _, path := range paths {
 				for _, r := range results {
-					longer = append(longer, mvcc.Result{Succeeded: told.Succeeded, All: append(slices.Clip(path.All), r)})
+					longer = append(longer, mvcc.Result{Succeeded: reported.Succeeded, All: append(slices.Clip(path.All), r)})
 				}
 			}
 			paths = longer

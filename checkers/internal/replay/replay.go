@@ -48,8 +48,9 @@ type Replay struct {
 	// Skipped counts the revisions that could not be replayed, because consecutive indeterminate writes had too many
 	// possible orders. Answers at these revisions are undecided.
 	Skipped int64
-	// Doubts counts the indeterminate writes that took effect. Worlds is the peak number of simultaneous explanations.
-	Doubts, Worlds int
+	// Indeterminate counts the indeterminate writes that took effect. Worlds is the peak number of simultaneous
+	// explanations.
+	Indeterminate, Worlds int
 	// Broken are the guarantees that watches violated, the most severe first. [Replay.Watches] sets it.
 	Broken []Guarantee
 	// FirstBreak has the first violation of each of them.
@@ -170,7 +171,7 @@ func attempt(ctx context.Context, in *index, run conditions, s strategy, focus .
 			found = found.with(more...)
 		}
 		found = found.with(best.deviations...)
-		r.changes, r.Doubts = best.changes(), best.used.count()
+		r.changes, r.Indeterminate = best.changes(), best.used.count()
 		r.Counts.Changes = len(r.changes)
 	}
 	found = found.explainedBy(appliedRefusal(calls)).with(checkRequests(calls, run)...)

@@ -278,7 +278,7 @@ func TestCorrectStoresAreAccepted(t *testing.T) {
 		}
 		require.Empty(t, r.Undecided, "seed %d", seed)
 		require.NotEmpty(t, r.Changes)
-		indeterminate, worlds = indeterminate+r.Doubts, max(worlds, r.Worlds)
+		indeterminate, worlds = indeterminate+r.Indeterminate, max(worlds, r.Worlds)
 	}
 	require.Greater(t, indeterminate, 1000)
 	t.Logf("%d changes in doubt were made; %d worlds at the most", indeterminate, worlds)
@@ -509,7 +509,7 @@ func TestSmallHistories(t *testing.T) {
 	leased.Op.Put.Lease = 1
 	held := read("a", "1", 2, 2, 9*s)
 	held.Result.KVs[0].Lease = 1
-	bent := []history.Fault{{Began: s, Took: history.Impact{Clock: []string{"n1"}}}}
+	bent := []history.Fault{{Began: s, Impact: history.Impact{Clock: []string{"n1"}}}}
 	for _, c := range []struct {
 		name   string
 		calls  []Call

@@ -178,19 +178,19 @@ func TestWatchFindingsAreSortedBySeverity(t *testing.T) {
 func TestProgressBeforeWatchStart(t *testing.T) {
 	s := simulate(4, 4, 200, 0)
 	last := int64(len(replayOf(t, s.calls).Changes)) + firstRevision
-	for told, early := range map[int64]bool{last - 2: true, last - 1: false, last: false} {
+	for reported, early := range map[int64]bool{last - 2: true, last - 1: false, last: false} {
 		watch := Call{
 			Node: "n2", Begin: s.now, End: s.now + 1, Kind: history.OK,
 			Op:     mvcc.Op{Watch: &mvcc.Watch{Span: mvcc.Prefix("k"), From: last, Progress: true}},
-			Result: mvcc.Result{Watched: &mvcc.Watched{Created: last - 2, Batches: []mvcc.Batch{{Revision: told}}}},
+			Result: mvcc.Result{Watched: &mvcc.Watched{Created: last - 2, Batches: []mvcc.Batch{{Revision: reported}}}},
 		}
-		if told == last {
+		if reported == last {
 			watch.Op.Watch.Span = mvcc.Prefix("nothing")
 		}
 		r := replayOf(t, append(slices.Clone(s.calls), watch))
 		found, _, _ := r.Watches()
 		require.Nil(t, found)
-		require.Equal(t, early, r.Early != nil, "told of revision %d, and to begin at %d", told, last)
+		require.Equal(t, early, r.Early != nil, "told of revision %d, and to begin at %d", reported, last)
 	}
 }
 
@@ -216,7 +216,7 @@ func TestCompactedPreviousValues(t *testing.T) {
 	_, broken, _ = replayOf(t, append(calls, compaction)).Watches()
 	require.Equal(t, PrevKV, broken, "it was still there")
 
-	byNemesis := history.Fault{Began: s.now, InForce: s.now + 1, Healing: s.now + 1, Took: history.Impact{Past: true}}
+	byNemesis := history.Fault{Began: s.now, InForce: s.now + 1, Healing: s.now + 1, Impact: history.Impact{Past: true}}
 	found, _, _ = replay(t.Context(), calls, conditions{faults: []history.Fault{byNemesis}}).Watches()
 	require.Nil(t, found)
 	calls[len(calls)-1].Result.Watched = &mvcc.Watched{Created: 1, Compacted: 9}
@@ -240,7 +240,7 @@ func TestSilentWatch(t *testing.T) {
 		}}}}},
 	}
 	at := func(from, to time.Duration, node string) history.Fault {
-		return history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Took: history.Impact{Down: []string{node}}}
+		return history.Fault{Began: from, InForce: from, Healing: to, Healed: to, Impact: history.Impact{Down: []string{node}}}
 	}
 	for _, c := range []struct {
 		name   string
@@ -288,7 +288,7 @@ func TestSilentWatch(t *testing.T) {
 }
 
 // A standing watch is for one event. Its member has that from 2 s on.
-func TestLateAndStandingWatches(t *testing.T) {
+func TestLateAndLastingWatches(t *testing.T) {
 	const s, shown = time.Second, 2001 * time.Millisecond
 	n1 := []string{"n1"}
 	arrives := func(at time.Duration) mvcc.Watched {
@@ -296,7 +296,7 @@ func TestLateAndStandingWatches(t *testing.T) {
 		return mvcc.Watched{Batches: []mvcc.Batch{{Revision: 2, Events: mvcc.Events{event}, After: at}}, End: "canceled"}
 	}
 	fault := func(from, to time.Duration, impact history.Impact) []history.Fault {
-		return []history.Fault{{Began: from, InForce: from, Healing: to, Healed: to, Took: impact}}
+		return []history.Fault{{Began: from, InForce: from, Healing: to, Healed: to, Impact: impact}}
 	}
 	paused, killed := history.Impact{Down: n1, Paused: n1}, history.Impact{Down: n1, Killed: n1}
 	maintenance := fault(s, 4*s, history.Impact{})
@@ -354,7 +354,7 @@ func TestRequestsForProgress(t *testing.T) {
 		}
 		return batches
 	}
-	down := []history.Fault{{Began: 3 * s, Healed: 4 * s, Took: history.Impact{Down: []string{"n1"}}}}
+	down := []history.Fault{{Began: 3 * s, Healed: 4 * s, Impact: history.Impact{Down: []string{"n1"}}}}
 	for name, c := range map[string]struct {
 		asked  mvcc.Watch
 		sent   mvcc.Watched

@@ -200,7 +200,7 @@ func (o *options) Describe(w io.Writer, t *harness.Test) error {
 	for _, l := range t.Lanes {
 		maps.Copy(used, l.Deeds)
 	}
-	if t.Schedule != nil || t.Hands != nil {
+	if t.Schedule != nil || t.Interactive != nil {
 		used = t.Deeds
 	}
 	for _, name := range slices.Sorted(maps.Keys(used)) {

@@ -38,7 +38,7 @@ func (f *File) families() nemesis.Families {
 		if name != kill && name != pause {
 			kinds = fault.ActionKinds{name: f.action(name)}
 		}
-		all[name] = nemesis.Family{Aims: selectors, Deeds: kinds, New: func(_, selector string) fault.Nemesis {
+		all[name] = nemesis.Family{Selectors: selectors, Deeds: kinds, New: func(_, selector string) fault.Nemesis {
 			return chooser{name, selector, selectors, builtin[kill]}
 		}}
 	}
@@ -80,7 +80,7 @@ func (f *File) action(name string) fault.ActionKind {
 		Leave: func(ctx context.Context, n node.Node) error { return n.(*attachedNode).heal(ctx, name) },
 	}
 	return fault.ActionKind{
-		Takes: func(d fault.Action) (history.Impact, error) {
+		Impact: func(d fault.Action) (history.Impact, error) {
 			if len(d.Nodes) == 0 || len(d.Links)+len(d.With) > 0 {
 				return history.Impact{}, errors.New("the action needs nodes, and nothing else")
 			}

@@ -338,12 +338,12 @@ func TestNoFaultBeginsWithOtherVoters(t *testing.T) {
 
 func TestNoFaultBeginsWithoutTheLock(t *testing.T) {
 	m, f := opened(t, pauses)
-	var said strings.Builder
-	f.warnings = &said
+	var output strings.Builder
+	f.warnings = &output
 	m.report("other", 3)
 	_, failed := f.renew(ended(t), f.journal.Owner)
 	require.Error(t, failed)
-	require.Contains(t, said.String(), "warning: the lock sunder/lock was not renewed")
+	require.Contains(t, output.String(), "warning: the lock sunder/lock was not renewed")
 	m.report("c1", 3)
 	require.ErrorIs(t, f.nodes[0].Pause(t.Context()), failed)
 	_, err := f.renew(t.Context(), f.journal.Owner)

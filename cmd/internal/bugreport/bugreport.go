@@ -171,7 +171,7 @@ const maxStack = 50
 
 // Stack returns a node's log from an alarm on, because the history has no files and lines of a stack. It returns
 // nothing if the log is gone, or lacks the alarm.
-func (i issue) Stack(a history.Said[history.Alarm]) (lines []string) {
+func (i issue) Stack(a history.Observed[history.Alarm]) (lines []string) {
 	log, err := os.OpenInRoot(filepath.Join(i.Dir, history.LogDir), a.Node+".log")
 	if err != nil {
 		return nil

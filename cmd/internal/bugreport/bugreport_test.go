@@ -177,8 +177,8 @@ func TestReportInTheServersTerms(t *testing.T) {
 
 func TestInvolvedMembers(t *testing.T) {
 	i := issue{Story: &story.Story{Facts: []story.Fact{{Index: 3}}}, Notes: &history.Notes{
-		Faults: []history.Fault{{Took: history.Impact{Frozen: []string{"held"}}}},
-		Claims: []history.Said[history.Claim]{{Index: 1, Node: "old"}, {Index: 2, Node: "lost"}, {Index: 3, Node: "won"}},
+		Faults: []history.Fault{{Impact: history.Impact{Frozen: []string{"held"}}}},
+		Claims: []history.Observed[history.Claim]{{Index: 1, Node: "old"}, {Index: 2, Node: "lost"}, {Index: 3, Node: "won"}},
 	}}
 	require.Empty(t, i.involved())
 	i.Finding.Nodes = []string{"called"}

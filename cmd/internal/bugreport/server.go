@@ -87,7 +87,7 @@ func (i issue) involved() []string {
 	}
 	nodes := slices.Clone(i.Finding.Nodes)
 	for _, f := range i.Faults {
-		nodes = append(nodes, f.Took.Frozen...)
+		nodes = append(nodes, f.Impact.Frozen...)
 	}
 	for n, claim := range i.Claims {
 		if slices.ContainsFunc(i.Story.Facts, func(f story.Fact) bool { return f.Index == claim.Index }) {

@@ -54,7 +54,7 @@ func (f *Flags) CheckExpectation(
 
 func describeAbsent(checker string, about history.Test, used []string) string {
 	why := fmt.Sprintf("this run has no checker %s, only %s", checker, strings.Join(used, ", "))
-	if slices.Contains(about.Drawn, "workload") {
+	if slices.Contains(about.Randomized, "workload") {
 		why += "; its workload depends on the seed, so name one"
 	}
 	return why

@@ -91,10 +91,10 @@ func AbsentCheckers(e reports.Expectation, results []checking.Result) (warnings 
 }
 
 // WarnOfSuite prints the warnings with which the runs of a suite begin, since a suite does not show their output.
-func WarnOfSuite(w io.Writer, all checkers.Registry, cells []suite.Cell) {
+func WarnOfSuite(w io.Writer, all checkers.Registry, cases []suite.TestCase) {
 	files := map[string]bool{}
 	var doubts []string
-	for _, c := range cells {
+	for _, c := range cases {
 		files[c.Flags["accept"]] = true
 		doubts = append(doubts, c.Expect.Doubts(all)...)
 	}

@@ -74,7 +74,7 @@ func (s Summary) failoverTimes(f liveness.Failover, samples []liveness.FailoverS
 	var times []string
 	for _, sample := range samples {
 		if sample.Fault == f.Fault && sample.Outcome == liveness.Elected {
-			times = append(times, rounded(sample.Took).String())
+			times = append(times, rounded(sample.Elapsed).String())
 		}
 	}
 	if len(times) > 1 && (len(times) < fewSamples || s.Verbose) {

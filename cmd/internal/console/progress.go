@@ -89,9 +89,9 @@ func CheckProgress(w io.Writer) func(checker string, done, of int) {
 		if start.IsZero() {
 			start = time.Now()
 		}
-		if took := time.Since(start); took >= next && done < of {
-			fmt.Fprintf(w, "%6.1f s  checking %s: %d of %d keys done\n", took.Seconds(), checker, done, of)
-			next = took + interval
+		if elapsed := time.Since(start); elapsed >= next && done < of {
+			fmt.Fprintf(w, "%6.1f s  checking %s: %d of %d keys done\n", elapsed.Seconds(), checker, done, of)
+			next = elapsed + interval
 		}
 	}
 }

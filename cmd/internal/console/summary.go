@@ -178,7 +178,7 @@ func (s Summary) status(r checking.Result) string {
 // reason returns the text of a result.
 func (s Summary) reason(r checking.Result) string {
 	if s.Verbose {
-		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Took.Seconds())
+		return fmt.Sprintf("%s (%.2f s)", r.Why, r.Elapsed.Seconds())
 	}
 	return r.Why
 }

@@ -15,7 +15,7 @@ var basicFaults = []string{"kill", "partition", "pause"}
 
 // tryFaults tries each family that a default run may choose, until the cluster does not recover from one.
 func (t *Trial) tryFaults(ctx context.Context) error {
-	v, err := t.Test.Hands.View()
+	v, err := t.Test.Interactive.View()
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (t *Trial) tryFaults(ctx context.Context) error {
 // findLeader checks that faults can select the leader.
 func (t *Trial) findLeader(ctx context.Context) Step {
 	return retry(ctx, callPatience, func() Step {
-		if v, err := t.Test.Hands.View(); err == nil && len(v.Leaders) > 0 {
+		if v, err := t.Test.Interactive.View(); err == nil && len(v.Leaders) > 0 {
 			return Step{What: "leader", Understood: v.Leaders[0]}
 		}
 		return Step{What: "leader", Understood: "none", Problem: "expected a leader; check the fields status and claim"}
@@ -53,19 +53,19 @@ func (t *Trial) findLeader(ctx context.Context) Step {
 // tryFault injects a fault, heals it, and waits until the cluster serves again.
 func (t *Trial) tryFault(ctx context.Context, name string, f nemesis.Family) (s Step, recovered bool, err error) {
 	selector := ""
-	if slices.Contains(f.Aims, "one") {
+	if slices.Contains(f.Selectors, "one") {
 		selector = "one"
 	}
 	stream, err := t.Families.Pick(name, selector)
 	if err != nil {
 		return s, false, err
 	}
-	asked, unfit := t.Test.Hands.Inject(stream, 0)
+	asked, unfit := t.Test.Interactive.Inject(stream, 0)
 	if unfit != nil {
 		//nolint:nilerr // the step reports it
 		return Step{What: name, Understood: "not tried: " + unfit.Error(), Skipped: true}, true, nil
 	}
-	if _, err := t.Test.Hands.Heal(); err != nil {
+	if _, err := t.Test.Interactive.Heal(); err != nil {
 		return s, false, err
 	}
 	if s, unfinished := t.unfinishedReplacement(ctx); unfinished {

@@ -100,7 +100,7 @@ func (t *Trial) tryTransfer(ctx context.Context) Step {
 
 // unfinishedReplacement says why a member has not been replaced, if that is so.
 func (t *Trial) unfinishedReplacement(ctx context.Context) (s Step, unfinished bool) {
-	v, err := t.Test.Hands.View()
+	v, err := t.Test.Interactive.View()
 	changer, ok := t.Test.Target.(target.MembershipChanger)
 	if err != nil || !ok || len(v.Out) == 0 {
 		return s, false

@@ -1,5 +1,5 @@
-// Package doctor tries each operation and each fault once on a running cluster, so that a mistake in a target file shows
-// at once. It judges whether sunder and the system understand each other, and not whether the system is correct.
+// Package doctor tries each operation and each fault once on a running cluster, so that a mistake in a target file
+// shows at once. It judges whether sunder and the system understand each other, and not whether the system is correct.
 package doctor
 
 import (
@@ -34,7 +34,7 @@ type Step struct {
 	Log []string `json:"log,omitempty"`
 }
 
-// A Trial tries a test's target. The test must have Hands, and no other source of faults.
+// A Trial tries a test's target. The test must have Interactive, and no other source of faults.
 type Trial struct {
 	Test     *harness.Test
 	Families nemesis.Families
@@ -58,7 +58,7 @@ func (t *Trial) Run(ctx context.Context) error {
 	var err error
 	select {
 	case <-running.Done():
-	case <-t.Test.Hands.Ready():
+	case <-t.Test.Interactive.Ready():
 		err = t.try(running)
 	}
 	stop()
@@ -90,7 +90,7 @@ func (t *Trial) reportExits() error {
 
 func (t *Trial) try(ctx context.Context) error {
 	for _, name := range node.Names(t.Test.Nodes) {
-		n, err := t.Test.Hands.Node(name)
+		n, err := t.Test.Interactive.Node(name)
 		if err != nil {
 			return err
 		}

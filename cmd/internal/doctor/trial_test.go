@@ -55,7 +55,7 @@ func TestTrial(t *testing.T) {
 					target = misread{fake}
 				}
 				test, err := sunder.WithDefaults(harness.Test{
-					Target: target, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
+					Target: target, Fleet: fake, Lanes: sunder.NoFaults(), Interactive: harness.NewInteractive(), Nodes: 3, Clients: 3,
 					Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
 				})
 				require.NoError(t, err)
@@ -87,7 +87,7 @@ func TestAnUnusualFaultThatBreaksTheSystemIsNotBlamedOnTheFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{NoRecovery: true})
 		test, err := sunder.WithDefaults(harness.Test{
-			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
+			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Interactive: harness.NewInteractive(), Nodes: 3, Clients: 3,
 			Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
 		})
 		require.NoError(t, err)
@@ -105,7 +105,7 @@ func TestANodeThatExitsIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fake := harnesstest.New(harnesstest.Mistakes{NoRestart: true})
 		test, err := sunder.WithDefaults(harness.Test{
-			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
+			Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Interactive: harness.NewInteractive(), Nodes: 3, Clients: 3,
 			Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
 		})
 		require.NoError(t, err)
@@ -144,7 +144,7 @@ func TestRequestsThatAreOnlyAcknowledged(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			fake := idleRemover{harnesstest.New(harnesstest.Mistakes{})}
 			test, err := sunder.WithDefaults(harness.Test{
-				Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Hands: harness.NewInteractive(), Nodes: 3, Clients: 3,
+				Target: fake, Fleet: fake, Lanes: sunder.NoFaults(), Interactive: harness.NewInteractive(), Nodes: 3, Clients: 3,
 				Rate: 20, TimeLimit: time.Hour, Dir: t.TempDir(),
 			})
 			require.NoError(t, err)

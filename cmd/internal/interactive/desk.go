@@ -23,10 +23,10 @@ import (
 
 // Desk executes commands on a running cluster.
 type Desk struct {
-	Hands    *harness.Interactive
-	Families nemesis.Families
-	Nodes    []string
-	Dir      string // of the run
+	Interactive *harness.Interactive
+	Families    nemesis.Families
+	Nodes       []string
+	Dir         string // of the run
 
 	mu       sync.Mutex
 	progress harness.Progress
@@ -79,13 +79,13 @@ type Fault struct {
 
 // State returns the current state of the cluster.
 func (d *Desk) State() (State, error) {
-	v, err := d.Hands.View()
+	v, err := d.Interactive.View()
 	if err != nil {
 		return State{}, err
 	}
 	s := State{Dir: d.Dir, Elapsed: v.Elapsed, Faults: []Fault{}}
 	for _, name := range v.Nodes {
-		addr, err := d.Hands.Addr(name, "client")
+		addr, err := d.Interactive.Addr(name, "client")
 		if err != nil {
 			return State{}, err
 		}
@@ -95,7 +95,7 @@ func (d *Desk) State() (State, error) {
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
-	for _, f := range v.Standing {
+	for _, f := range v.Active {
 		s.Faults = append(s.Faults, faultOf(f))
 	}
 	d.mu.Lock()
@@ -162,7 +162,7 @@ func (d *Desk) Do(ctx context.Context, line string, w io.Writer) error {
 	case "heal":
 		return d.heal(rest, w)
 	case "down", "exit", "quit":
-		if err := d.Hands.End(); err != nil {
+		if err := d.Interactive.End(); err != nil {
 			return err
 		}
 		return ErrDown
@@ -198,7 +198,7 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	asked, err := d.Hands.Inject(stream, hold)
+	asked, err := d.Interactive.Inject(stream, hold)
 	if err != nil {
 		return fmt.Errorf("%s: %w", strings.Join(words, " "), err)
 	}
@@ -215,19 +215,19 @@ func (d *Desk) stream(words []string) (fault.Stream, error) {
 		links, err := d.links(words[1:])
 		return nemesis.CutLinks(links...), err
 	}
-	aim := ""
+	selector := ""
 	switch {
 	case len(words) > 2:
 		return fault.Stream{}, fmt.Errorf("unknown command %q; 'help' shows the commands", strings.Join(words, " "))
 	case len(words) == 2:
-		aim = words[1]
-		for name := range strings.SplitSeq(aim, ",") {
+		selector = words[1]
+		for name := range strings.SplitSeq(selector, ",") {
 			if _, err := strconv.Atoi(strings.TrimPrefix(name, "n")); err == nil && !slices.Contains(d.Nodes, name) {
 				return fault.Stream{}, fmt.Errorf("there is no node %s; nodes are %s", name, strings.Join(d.Nodes, ", "))
 			}
 		}
 	}
-	return d.Families.Pick(words[0], aim)
+	return d.Families.Pick(words[0], selector)
 }
 
 // links parses "n1 n2" as both directions, or a list of one-way links such as "n1>n2".
@@ -264,15 +264,15 @@ func (d *Desk) heal(words []string, w io.Writer) error {
 		}
 		ids = append(ids, id)
 	}
-	healed, err := d.Hands.Heal(ids...)
+	healed, err := d.Interactive.Heal(ids...)
 	for _, f := range healed {
 		fmt.Fprintf(w, "healed %v\n", faultOf(f))
 	}
 	if len(healed) > 0 || err != nil {
 		return err
 	}
-	v, err := d.Hands.View()
-	if err == nil && len(v.Standing) > 0 {
+	v, err := d.Interactive.View()
+	if err == nil && len(v.Active) > 0 {
 		return errors.New("every fault is being injected or healed at this moment: try again")
 	}
 	fmt.Fprintln(w, "nothing is broken")

@@ -30,18 +30,18 @@ func up(t *testing.T) *Desk {
 	require.NoError(t, err)
 	fake := harnesstest.New(harnesstest.Mistakes{})
 	desk := &Desk{
-		Hands: harness.NewInteractive(), Families: nemesis.Default(), Nodes: node.Names(5), Dir: t.TempDir(),
+		Interactive: harness.NewInteractive(), Families: nemesis.Default(), Nodes: node.Names(5), Dir: t.TempDir(),
 	}
 	test := &harness.Test{
-		Target: fake, Fleet: fake, Workload: workload, Nodes: 5, Clients: 4, Rate: 50, Hands: desk.Hands, Progress: desk.See,
+		Target: fake, Fleet: fake, Workload: workload, Nodes: 5, Clients: 4, Rate: 50, Interactive: desk.Interactive, Progress: desk.See,
 		Deeds: nemesis.Default().Deeds(), TimeLimit: time.Minute, OpTimeout: time.Second, LaunchTimeout: 10 * time.Second,
 		RecoverTimeout: 10 * time.Second, Seed: 1, Dir: desk.Dir, About: history.Test{Target: "fake"},
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- harness.Run(context.Background(), test) }()
-	<-desk.Hands.Ready()
+	<-desk.Interactive.Ready()
 	t.Cleanup(func() {
-		if err := desk.Hands.End(); err != nil {
+		if err := desk.Interactive.End(); err != nil {
 			require.ErrorIs(t, err, harness.ErrNotRunning)
 		}
 		require.NoError(t, <-ended)
@@ -163,7 +163,7 @@ func TestALongPath(t *testing.T) {
 	require.NoError(t, err)
 	ended := make(chan error)
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { ended <- (&Desk{Hands: harness.NewInteractive()}).Serve(ctx, l) }()
+	go func() { ended <- (&Desk{Interactive: harness.NewInteractive()}).Serve(ctx, l) }()
 	_, err = Remote{dir}.State(t.Context())
 	require.EqualError(t, err, harness.ErrNotRunning.Error())
 	cancel()

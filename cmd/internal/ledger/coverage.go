@@ -17,11 +17,11 @@ const Goals = "coverage goals"
 func (l *Ledger) Record(h *history.History, s reports.Summary) {
 	l.Inside.RecordInside(h)
 	if test, ok := h.Test(); ok {
-		drawn := map[string]string{}
-		for _, name := range test.Drawn {
-			drawn[name] = test.Options[name]
+		randomized := map[string]string{}
+		for _, name := range test.Randomized {
+			randomized[name] = test.Options[name]
 		}
-		l.addSettings(pairs(drawn))
+		l.addSettings(pairs(randomized))
 	}
 	if points := h.Notes().Failpoints; points != nil { // the ledger forgets the failpoints of other versions
 		l.Inside.Rename(points.Numbered)

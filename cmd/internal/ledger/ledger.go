@@ -69,7 +69,7 @@ type Ledger struct {
 // A Search is one invocation of the command.
 type Search struct {
 	Started time.Time     `json:"started"`         // when the search began
-	Took    time.Duration `json:"took_ns"`         // its duration
+	Elapsed time.Duration `json:"took_ns"`         // its duration
 	Seed    uint64        `json:"seed"`            // its seed
 	Shard   int           `json:"shard,omitempty"` // its shard, if any
 	// Valid, Invalid, Unknown and Errors count its runs by their result.
@@ -209,7 +209,7 @@ func (l *Ledger) PutSearch(s Search) {
 		l.Searches = slices.Insert(l.Searches, i, s)
 	}
 	s.Added = larger(s.Added, l.Searches[i].Added) // a copy, because that of a running search grows
-	if s.Took >= l.Searches[i].Took {
+	if s.Elapsed >= l.Searches[i].Elapsed {
 		l.Searches[i] = s
 	}
 	l.Searches[i].Added = s.Added

@@ -110,7 +110,7 @@ func TestRecord(t *testing.T) {
 	record := func(nodes string, survey history.Failpoints) {
 		b := reportstest.NewBuilder(t)
 		b.Note(history.Controller, history.FTest, "", history.Test{
-			Version: 1, Checkers: []string{"linear"}, Drawn: []string{"nodes", "clients", "target-flag"},
+			Version: 1, Checkers: []string{"linear"}, Randomized: []string{"nodes", "clients", "target-flag"},
 			Options: map[string]string{"nodes": nodes, "clients": "17", "target-flag": "b=2,a=1", "seed": "1"},
 		})
 		b.Note(history.Controller, history.FFailpoints, "", survey)

@@ -173,9 +173,9 @@ func (m *Memory) complete(ctx context.Context, dir string, started time.Time) er
 	if !r.Result().Started.Equal(started) {
 		return gone
 	}
-	told := r.Background
+	reported := r.Background
 	r.Background = m.Recall(dir, r.Result().Night, nil)
-	r.Background.Tickets = told.Tickets
+	r.Background.Tickets = reported.Tickets
 	return m.Keep(dir, r.Result(), true)
 }
 

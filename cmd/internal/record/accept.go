@@ -30,7 +30,9 @@ func (b Background) apply(a Attempt, e End) End {
 	e.accepted = true
 	missedOnlyThese := rest.Reason == checking.BugMissed // a planted bug
 	forgiven := rest.Status == reports.Passed || rest.Reason == checking.StoppedAtFinding || missedOnlyThese
-	failedFast := slices.ContainsFunc(e.Violations, func(v Violation) bool { return v.Had != nil && v.Had.FailedFast })
+	failedFast := slices.ContainsFunc(e.Violations, func(v Violation) bool {
+		return v.Conditions != nil && v.Conditions.FailedFast
+	})
 	isTry := a.Role != OfCase && len(a.Sought) > 0 // it is meant to end at its hit
 	switch {
 	case !forgiven:

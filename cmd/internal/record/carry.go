@@ -79,7 +79,7 @@ func (e End) brief() string {
 }
 
 func (j *Job) carry(a Attempt) {
-	a.Carried = true
+	a.FromEarlierSearch = true
 	ofEarlierCase := a.Role == Repeat || a.Role == Replay && j.Kind == Suite // this job may not have that test case
 	if a.Role == Unplanned || ofEarlierCase {
 		a.Role = OfSearch

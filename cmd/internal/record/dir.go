@@ -123,12 +123,12 @@ func (d *Dir) Start(ctx context.Context, p Plan) error {
 	next := d.record.successor(p)
 	next.Warnings = append(next.Warnings, warnings...)
 	job := &next.Jobs[0]
-	carried := dirsOf(next.Jobs)
+	fromEarlier := dirsOf(next.Jobs)
 	earlier := dirsOf(d.record.Jobs)
 	names, listErr := Subdirs(d.Path)
 	for _, name := range names {
 		switch {
-		case carried[name]:
+		case fromEarlier[name]:
 		case earlier[name]:
 			job.Earlier = append(job.Earlier, name)
 		default:
@@ -189,7 +189,7 @@ func (d *Dir) resume(ctx context.Context) error {
 	d.record.Reported = false
 	d.record.Background = d.recall(d.record)
 	d.job().State = Running
-	d.began = time.Now().Add(-d.job().Took)
+	d.began = time.Now().Add(-d.job().Elapsed)
 	return d.save()
 }
 
@@ -244,7 +244,7 @@ func (d *Dir) save() error {
 func (d *Dir) append(e entry) error {
 	e.Job = len(d.record.Jobs)
 	if !d.began.IsZero() {
-		e.Took = time.Since(d.began)
+		e.Elapsed = time.Since(d.began)
 	}
 	if err := d.record.apply(e); err != nil {
 		return err
@@ -323,7 +323,7 @@ func (d *Dir) Await(ctx context.Context, a Attempt, args []string, limit time.Du
 
 	e := examine(ctx, d.System, dir)
 	a = d.job().Plan.conclude(ctx, d.System, d.Path, a, e, &p)
-	a.End.Took = time.Since(a.Started)
+	a.End.Elapsed = time.Since(a.Started)
 	return Unrecorded{a, e, p}
 }
 

@@ -133,7 +133,7 @@ func (p process) agrees() bool {
 func (r Results) judge(expect reports.Expectation) End {
 	s := r.Summary
 	end := End{Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
-	end.Outcome = reports.Outcome{Server: s.Target, Took: s.Duration}
+	end.Outcome = reports.Outcome{Server: s.Target, Elapsed: s.Duration}
 	end.Status, end.Reason, end.Why = expect.Judge(s, r.Trouble)
 	if end.Status == reports.Unknown {
 		end.Reason = cmp.Or(end.Reason, checking.Undecided)
@@ -188,16 +188,16 @@ func allows(expect reports.Expectation, s reports.Summary, signature string) boo
 // seek notes which of the signatures that an attempt looks for it has ruled out.
 func (e *End) seek(a Attempt, s reports.Summary) {
 	example := a.ExampleHad
-	if a.Twin != 0 { // it has the flags and the machine of the other run, and their faults differ only by chance
+	if a.PairedWith != 0 { // it has the flags and the machine of the other run, and their faults differ only by chance
 		example = &reports.Conditions{}
 	}
 	for _, signature := range a.Sought {
 		switch gap := s.CouldMiss(signature, example); {
 		case s.Shows(signature):
 		case a.countsAsHit(signature, s.Signatures):
-			e.Blind = "the same checker found another violation"
+			e.MissingEvidence = "the same checker found another violation"
 		case gap != nil:
-			e.Blind = gap.Why
+			e.MissingEvidence = gap.Why
 		default:
 			e.Lacks = append(e.Lacks, signature)
 		}
@@ -206,13 +206,16 @@ func (e *End) seek(a Attempt, s reports.Summary) {
 	if a.Role == OfCase && e.Status == reports.Passed && len(e.Lacks) < len(a.Sought) {
 		e.Status = reports.Unknown
 		e.Reason = checking.TestedTooLittle
-		e.Why = fmt.Sprintf("It does not rule out %s: %s.", prose.List(a.Sought), cmp.Or(e.Blind, "the run tolerated that"))
+		e.Why = fmt.Sprintf("It does not rule out %s: %s.",
+			prose.List(a.Sought), cmp.Or(e.MissingEvidence, "the run tolerated that"))
 	}
 }
 
 // countsAsHit reports whether the attempt runs a finding's reproducer, whose rate counts one of some signatures.
 func (a Attempt) countsAsHit(finding string, signatures []string) bool {
-	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool { return history.RelatedSignatures(finding, s) })
+	return a.Measured && slices.ContainsFunc(signatures, func(s string) bool {
+		return history.RelatedSignatures(finding, s)
+	})
 }
 
 // outdated returns the warnings about the former signatures that the run expected or accepted.
@@ -281,9 +284,9 @@ func (r Results) violations() (all []Violation) {
 	}
 	for _, signature := range signatures {
 		why := foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)
-		had := s.Had.Until(cmp.Or(shownAt[signature], s.Duration))
+		conditions := s.Conditions.Until(cmp.Or(shownAt[signature], s.Duration))
 		all = append(all, Violation{
-			Signature: signature, Why: why, KnownBug: known[signature], Formerly: s.Formerly[signature], Had: had,
+			Signature: signature, Why: why, KnownBug: known[signature], Formerly: s.Formerly[signature], Conditions: conditions,
 		})
 	}
 

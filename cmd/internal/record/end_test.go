@@ -71,8 +71,8 @@ func TestAViolationNamesAllKnownBugs(t *testing.T) {
 	h, _, err := history.Read(strings.NewReader(`{"index":0,"at":0,"process":-3,"kind":"note","f":"test","value":`+string(test)+"}\n"), "h")
 	require.NoError(t, err)
 
-	said := Results{history: h}.knownBugsOf(checking.Finding{Signature: signature, Known: &bugs[0]})
-	require.Contains(t, said, "first bug")
-	require.Contains(t, said, "second bug")
-	require.NotContains(t, said, "third bug")
+	text := Results{history: h}.knownBugsOf(checking.Finding{Signature: signature, Known: &bugs[0]})
+	require.Contains(t, text, "first bug")
+	require.Contains(t, text, "second bug")
+	require.NotContains(t, text, "third bug")
 }

@@ -42,7 +42,7 @@ type entry struct {
 	Unexecuted map[string]coverage.FileLines `json:"unexecuted,omitzero"`
 	State      State                         `json:"state,omitempty"`
 	Failure    string                        `json:"failure,omitempty"`
-	Took       time.Duration                 `json:"took_ns,omitempty"`
+	Elapsed    time.Duration                 `json:"took_ns,omitempty"`
 }
 
 // encode writes the whole record.
@@ -68,7 +68,7 @@ func (r Record) encode(w io.Writer) error {
 		if j.Unexecuted != nil {
 			entries = append(entries, entry{Job: i + 1, Unexecuted: j.Unexecuted})
 		}
-		entries = append(entries, entry{Job: i + 1, State: j.State, Failure: j.Failure, Took: j.Took})
+		entries = append(entries, entry{Job: i + 1, State: j.State, Failure: j.Failure, Elapsed: j.Elapsed})
 	}
 	if r.Reported {
 		entries = append(entries, entry{Reported: true})
@@ -153,7 +153,7 @@ func (r *Record) apply(e entry) error {
 }
 
 func (j *Job) apply(e entry) error {
-	j.Took = max(j.Took, e.Took)
+	j.Elapsed = max(j.Elapsed, e.Elapsed)
 	switch {
 	case e.State != "":
 		j.State = e.State

@@ -34,7 +34,8 @@ type groupAttempt struct {
 func (n *night) add(group *searches, j Job, a Attempt) {
 	e := a.End
 	run := tracking.Run{
-		Number: len(n.runs), Carried: a.Carried, Started: a.Started, Server: e.Server, Source: a.Source, Of: a.Example,
+		Number: len(n.runs), FromEarlierSearch: a.FromEarlierSearch, Started: a.Started,
+		Server: e.Server, Source: a.Source, Of: a.Example,
 		Judged:       e.Status == reports.Passed || len(e.Violations) > 0 || e.Reason == checking.BugMissed,
 		Unacceptable: e.Excused == nil,
 	}
@@ -85,7 +86,7 @@ func (e End) Obstacle() string {
 	// That of an unknown run says more, such as which step did not act. But a repeat cannot be given more load.
 	why := strings.TrimSuffix(e.Why, ". Remedy: "+checking.TestedTooLittle.Remedy())
 	if e.Status != reports.Unknown {
-		why = cmp.Or(e.Blind, why)
+		why = cmp.Or(e.MissingEvidence, why)
 	}
 	why = foreign.Clip(why, maxObstacle)
 

@@ -53,7 +53,7 @@ func (r Record) conflict(other Record) error {
 		for _, b := range other.Jobs {
 			switch {
 			case a.Name == "" || a.Name != b.Name:
-			case a.Started.Equal(b.Started) && a.Shard == b.Shard && a.Took == b.Took: // otherwise one was resumed
+			case a.Started.Equal(b.Started) && a.Shard == b.Shard && a.Elapsed == b.Elapsed: // otherwise one was resumed
 				return fmt.Errorf("are the same part of %s", a.Name)
 			case a.Shards != b.Shards:
 				return fmt.Errorf("split %s into %d and %d parts, so their runs overlap",

@@ -76,7 +76,7 @@ func (r *Record) importSuite(dir string, s reports.Suite, damaged bool) (err err
 		*r = Record{}
 	}
 
-	j := Job{State: Running, Took: s.Took}
+	j := Job{State: Running, Elapsed: s.Elapsed}
 	j.Plan = Plan{
 		Kind: Suite, Name: s.Name, Started: s.Started, Shard: s.Part, Shards: min(s.Parts, maxShards),
 		Tested: s.Tested, Earlier: s.OtherDirs, Imported: true, AssumedServer: assumedServer(s.Name),

@@ -20,8 +20,8 @@ const (
 	// probability of at most maxChance. That is low because a search compares several signatures.
 	minRise   = 2
 	maxChance = 0.002
-	// minTwins is how many runs the base needs before a similar rate ends the comparison.
-	minTwins = 4
+	// minPairs is how many runs the base needs before a similar rate ends the comparison.
+	minPairs = 4
 )
 
 // A Count says how often a signature showed. One cause often gives several violations, so only episodes are tested.
@@ -32,13 +32,13 @@ type Count struct {
 
 // count notes how often a run has shown its findings.
 func (e *End) count(a Attempt, s reports.Summary) {
-	if s.Had == nil || a.Role != OfSearch && a.Twin == 0 {
+	if s.Conditions == nil || a.Role != OfSearch && a.PairedWith == 0 {
 		return
 	}
-	e.Load = s.Had.Load
+	e.Load = s.Conditions.Load
 	e.Counts = map[string]Count{}
 	for signature, times := range s.Counts {
-		if a.Twin != 0 || slices.Contains(s.Tolerated, signature) {
+		if a.PairedWith != 0 || slices.Contains(s.Tolerated, signature) {
 			e.Counts[signature] = Count{times, s.Episodes[signature]}
 		}
 	}
@@ -72,8 +72,8 @@ type rate struct {
 	all, change, base sample
 	// tooFrequent says that a run with it exceeded a bound, and unpairedExcess that such a run has no twin yet.
 	tooFrequent, unpairedExcess bool
-	// blind says why some twin could have missed it.
-	blind string
+	// missingEvidence says why some twin could have missed it.
+	missingEvidence string
 	// worst is the run of the change with the most episodes.
 	worst Attempt
 }
@@ -83,15 +83,15 @@ func ratesOf(jobs []Job) (rates []rate) {
 	var pairs [][2]Attempt // the second has no end if the base has not had that seed
 	signatures := map[string]Count{}
 	for _, j := range jobs {
-		twins := map[int]Attempt{}
+		bySeed := map[int]Attempt{}
 		for _, a := range j.Attempts {
-			if a.Twin != 0 && !a.Carried {
-				twins[a.Twin] = a
+			if a.PairedWith != 0 && !a.FromEarlierSearch {
+				bySeed[a.PairedWith] = a
 			}
 		}
 		for _, a := range j.Attempts {
-			if a.Role == OfSearch && !a.Carried && a.End != nil && a.End.Load > 0 {
-				pairs = append(pairs, [2]Attempt{a, twins[a.Number]})
+			if a.Role == OfSearch && !a.FromEarlierSearch && a.End != nil && a.End.Load > 0 {
+				pairs = append(pairs, [2]Attempt{a, bySeed[a.Number]})
 				maps.Copy(signatures, a.End.Counts)
 			}
 		}
@@ -107,24 +107,24 @@ func ratesOf(jobs []Job) (rates []rate) {
 	return rates
 }
 
-func (r *rate) add(a Attempt, twin *End) {
+func (r *rate) add(a Attempt, paired *End) {
 	own := a.End.Counts[r.signature]
 	r.all.add(a.End, r.signature)
 	if own.Times > 0 && a.End.Reason == checking.TooFrequent {
 		r.tooFrequent = true
-		r.unpairedExcess = r.unpairedExcess || twin == nil
+		r.unpairedExcess = r.unpairedExcess || paired == nil
 	}
 	if own.Episodes > r.worst.End.Counts[r.signature].Episodes {
 		r.worst = a
 	}
 
 	switch {
-	case twin == nil:
-	case twin.Counts[r.signature].Times > 0 || slices.Contains(twin.Lacks, r.signature):
+	case paired == nil:
+	case paired.Counts[r.signature].Times > 0 || slices.Contains(paired.Lacks, r.signature):
 		r.change.add(a.End, r.signature)
-		r.base.add(twin, r.signature)
+		r.base.add(paired, r.signature)
 	case own.Times > 0:
-		r.blind = cmp.Or(twin.Blind, twin.Why)
+		r.missingEvidence = cmp.Or(paired.MissingEvidence, paired.Why)
 	}
 }
 
@@ -150,7 +150,7 @@ func exceeds(change, base sample) bool {
 
 // mayRise reports whether further runs of the base could show a significant rise, and are likely to.
 func (r rate) mayRise() bool {
-	similar := r.base.runs >= minTwins && r.all.perMinute() < minRise*r.base.perMinute()
+	similar := r.base.runs >= minPairs && r.all.perMinute() < minRise*r.base.perMinute()
 	atBest := sample{Count: r.base.Count, load: r.all.load}
 	return !similar && exceeds(r.all, atBest)
 }
@@ -184,10 +184,11 @@ func (s *searches) addRates(result *Result) {
 			o.Why = fmt.Sprintf("A known bug has become more frequent: %s. The chance of such a difference is %.1g.",
 				both, chance(r.change, r.base))
 			result.Outcomes = append(result.Outcomes, o)
-		case r.blind != "" && r.mayRise():
+		case r.missingEvidence != "" && r.mayRise():
 			o.Status = reports.Unknown
 			o.Reason = checking.TestedTooLittle
-			o.Why = fmt.Sprintf("The change showed it %s, but runs of the base could have missed it: %s", r.all, r.blind)
+			o.Why = fmt.Sprintf("The change showed it %s, but runs of the base could have missed it: %s",
+				r.all, r.missingEvidence)
 			result.Outcomes = append(result.Outcomes, o)
 		case r.base.runs > 0 && (r.tooFrequent || r.mayRise()):
 			result.Warnings = append(result.Warnings, both+"; that is no significant rise")

@@ -54,7 +54,7 @@ type Job struct {
 	// if that is not known.
 	Unexecuted map[string]coverage.FileLines
 	State      State
-	Took       time.Duration
+	Elapsed    time.Duration
 	// Failure is the error that ended it, if its state is [Aborted].
 	Failure string
 }
@@ -166,10 +166,11 @@ type Attempt struct {
 	ExampleHad *reports.Conditions `json:"example_had,omitempty"`
 	// Measured is that of the [tracking.Example].
 	Measured bool `json:"measured,omitempty"`
-	// Twin is the number of the attempt whose seed an attempt of the base has, in order to count the Sought signatures.
-	Twin int `json:"twin,omitempty"`
-	// Carried says that it was made by an earlier search, which never reported it.
-	Carried bool `json:"carried,omitempty"`
+	// PairedWith is the number of the attempt whose seed an attempt of the base has, in order to count the Sought
+	// signatures.
+	PairedWith int `json:"twin,omitempty"`
+	// FromEarlierSearch says that it was made by an earlier search, which never reported it.
+	FromEarlierSearch bool `json:"carried,omitempty"`
 	// End is nil while it runs, and after the job was killed.
 	End *End `json:"end,omitempty"`
 }
@@ -189,10 +190,10 @@ type End struct {
 	Caveats []string `json:"caveats,omitempty"`
 	// Totals is what it adds to those of its server. It is nil if that was not recorded.
 	Totals *reports.Totals `json:"totals,omitempty"`
-	// Lacks has the sought signatures that the run could have shown, but did not. Blind says why it could have missed
-	// another one.
-	Lacks []string `json:"lacks,omitempty"`
-	Blind string   `json:"blind,omitempty"`
+	// Lacks has the sought signatures that the run could have shown, but did not. MissingEvidence says why it could have
+	// missed another one.
+	Lacks           []string `json:"lacks,omitempty"`
+	MissingEvidence string   `json:"blind,omitempty"`
 	// Load is the duration of the load. Counts has the tolerated findings by signature or, for a twin, all findings.
 	Load   time.Duration    `json:"load_ns,omitempty"`
 	Counts map[string]Count `json:"counts,omitempty"`

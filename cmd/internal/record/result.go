@@ -58,7 +58,7 @@ func (r Record) Result() Result {
 		if result.Started.IsZero() || !j.Started.IsZero() && j.Started.Before(result.Started) {
 			result.Started = j.Started
 		}
-		result.Took = max(result.Took, j.Took) // shards run concurrently
+		result.Elapsed = max(result.Elapsed, j.Elapsed) // shards run concurrently
 		if !r.Merged {
 			result.Part = j.Shard
 			result.Parts = j.Shards

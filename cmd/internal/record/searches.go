@@ -22,8 +22,8 @@ const (
 // MaxExamples is how many inconclusive runs with one reason have an outcome. All exits of servers have one.
 const MaxExamples = 10
 
-// carriedLabel begins the description of what a search has taken over.
-const carriedLabel = "From an earlier search in this directory. "
+// earlierSearchLabel begins the description of what a search has taken over.
+const earlierSearchLabel = "From an earlier search in this directory. "
 
 // searches computes the part of a result that comes from the runs of a search and its shards, and from repeats.
 type searches struct {
@@ -105,7 +105,7 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 			isSearch = true
 			finished = finished || j.State == Finished
 			runs = j.Cases[0]
-			runs.Took = j.Took
+			runs.Elapsed = j.Elapsed
 		}
 		for _, a := range j.Attempts {
 			if a.End == nil || a.Role == OfBase {
@@ -145,7 +145,7 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 func TooManyUnknown(unknown, runs int) bool { return 10*unknown > runs }
 
 func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
-	counts := a.Role == OfSearch && !a.Carried
+	counts := a.Role == OfSearch && !a.FromEarlierSearch
 	if counts {
 		ofShard.add(*a.End)
 		s.tally.add(*a.End)
@@ -164,8 +164,8 @@ func (s *searches) addAttempt(a Attempt, ofShard *Tally) {
 	case !inconclusive || a.Role != OfSearch:
 		return
 	}
-	if a.Carried {
-		o.Why = carriedLabel + o.Why
+	if a.FromEarlierSearch {
+		o.Why = earlierSearchLabel + o.Why
 	}
 	s.numbers[o.Status]++
 	o.Class = string(o.Status)
@@ -216,8 +216,8 @@ func (s *searches) outcomeOf(first Attempt, hits []tracking.Hit) reports.Outcome
 		o.Status = reports.Passed
 		o.Why = "Invalid, but accepted. " + o.Why
 	}
-	if !slices.ContainsFunc(hits, func(h tracking.Hit) bool { return !h.Run.Carried }) {
-		o.Why = carriedLabel + o.Why
+	if !slices.ContainsFunc(hits, func(h tracking.Hit) bool { return !h.Run.FromEarlierSearch }) {
+		o.Why = earlierSearchLabel + o.Why
 	}
 
 	for _, role := range []Role{OfBase, Replay} {

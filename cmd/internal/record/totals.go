@@ -52,7 +52,7 @@ type totals map[string]*reports.Totals
 func (all totals) add(a Attempt) {
 	e := a.End
 	switch {
-	case e.Server == "", a.Carried, e.Status == reports.NotRun, e.Unfinished:
+	case e.Server == "", a.FromEarlierSearch, e.Status == reports.NotRun, e.Unfinished:
 	case a.Role == Repeat || a.Role == Replay: // their number and their load depend on the findings
 		if len(e.Violations) > 0 && e.Totals != nil {
 			all.addTotals(reports.Totals{Server: e.Totals.Server, Gaps: map[string]int{onlyRepeats: 1}})

@@ -69,7 +69,7 @@ type turn struct {
 
 type effort struct {
 	made, inconclusive int
-	took               time.Duration // the last repeat
+	elapsed            time.Duration // the last repeat
 	over, shrunk       bool
 }
 
@@ -151,7 +151,7 @@ func (r *Repeater) take(ctx context.Context, d *record.Dir, t turn, deadline tim
 	case mayShrink:
 		t.shrunk = true
 		return r.shrink(ctx, d, t, dir, run, toShrink)
-	case max(run.AtLeast, t.took) <= max(time.Until(deadline), r.Grace):
+	case max(run.AtLeast, t.elapsed) <= max(time.Until(deadline), r.Grace):
 		r.Grace = 0
 		if obstacle.Why, err = r.repeat(ctx, d, t, dir, run); obstacle.Why == "" {
 			return err
@@ -193,17 +193,17 @@ func (r *Repeater) shrink(ctx context.Context, d *record.Dir, t turn, dir string
 // repeat makes one repeat, whose directory stays only if it has shown something. refusal says why it was not made.
 func (r *Repeater) repeat(ctx context.Context, d *record.Dir, t turn, dir string, run Run) (refusal string, _ error) {
 	e := t.Example
-	if e.Had == nil { // only its history has it, because its seed may give other faults today
-		had, err := reproducer.Conditions(dir, e.Signature)
+	if e.Conditions == nil { // only its history has it, because its seed may give other faults today
+		conditions, err := reproducer.Conditions(dir, e.Signature)
 		if err != nil {
 			return fmt.Sprintf("the faults that showed it are not known: %v", err), nil
 		}
-		e.Had = had
+		e.Conditions = conditions
 	}
 
 	tries := &Tries{Dir: d, Limit: run.AtMost, Attempt: record.Attempt{
 		Role: record.Repeat, Case: run.Case, Source: t.ID, Example: e.ID, Sought: []string{e.Signature},
-		ExampleHad: e.Had, Measured: e.Measured, Ignored: e.Ignored,
+		ExampleHad: e.Conditions, Measured: e.Measured, Ignored: e.Ignored,
 	}}
 	tester := r.Shrinker.Tester
 	tester.Runner = tries
@@ -216,7 +216,7 @@ func (r *Repeater) repeat(ctx context.Context, d *record.Dir, t turn, dir string
 	case err != nil && ctx.Err() == nil:
 		return "", err
 	case !made:
-		return "it cannot be repeated: " + try.Blind, nil
+		return "it cannot be repeated: " + try.MissingEvidence, nil
 	}
 
 	r.ended(t, t.add(*a.End))
@@ -226,7 +226,7 @@ func (r *Repeater) repeat(ctx context.Context, d *record.Dir, t turn, dir string
 // add counts a repeat, and describes it. Inconclusive ones in a row end the turns of the source for tonight.
 func (t turn) add(end record.End) (result string) {
 	t.made++
-	t.took = end.Took
+	t.elapsed = end.Elapsed
 	t.inconclusive++
 	switch {
 	case len(end.Violations) > 0:

@@ -125,9 +125,9 @@ func (c candidate) fewerSteps() (all []reduction) {
 			all = append(all, without(from, min(from+size, len(steps))))
 		}
 	}
-	for _, told := range []bool{false, true} {
+	for _, reported := range []bool{false, true} {
 		for i, s := range steps {
-			if s.told == told {
+			if s.inStory == reported {
 				r := without(i, i+1)
 				r.part = fmt.Sprintf("step %d (%s)", i+1, s.Name())
 				all = append(all, r)

@@ -61,7 +61,7 @@ func (t *Tester) Repeat(
 	rate := ways[0].Rate
 	a.Verdict = CannotTell
 	inconclusive := 0
-	blind := make([]string, len(ways)) // why each way has had no clean try
+	missing := make([]string, len(ways)) // why each way has had no clean try
 	for n := 1; n <= most; n++ {
 		way := (n - 1) % len(ways)
 		r := ways[way]
@@ -79,17 +79,17 @@ func (t *Tester) Repeat(
 		}
 
 		inconclusive++
-		if try.Blind == "" {
+		if try.MissingEvidence == "" {
 			inconclusive = 0
 			a.Clean++
 		}
-		if n <= len(ways) || try.Blind == "" {
-			blind[way] = try.Blind
+		if n <= len(ways) || try.MissingEvidence == "" {
+			missing[way] = try.MissingEvidence
 		}
 		mayGoOn := inconclusive < MostInconclusive || t.Persistent && try.Judged && n < most
 		if try.Refused && n == 1 || !mayGoOn {
 			a.Verdict = CannotTell
-			a.Why = try.Blind
+			a.Why = try.MissingEvidence
 			if try.Judged && t.KeepInconclusive {
 				a.Dir = try.Dir
 			}
@@ -113,7 +113,7 @@ func (t *Tester) Repeat(
 		}
 	}
 
-	if why := cmp.Or(blind...); why != "" && a.Verdict == NotReproduced { // the rate may be due to that way alone
+	if why := cmp.Or(missing...); why != "" && a.Verdict == NotReproduced { // the rate may be due to that way alone
 		a.Verdict = CannotTell
 		a.Why = why
 	}
@@ -136,7 +136,7 @@ func (a *Answer) conclude(rate Rate, last Try) {
 	clean := prose.Count(a.Clean, "clean run")
 	switch {
 	case a.Clean == 0:
-		a.Why = last.Blind
+		a.Why = last.MissingEvidence
 	case rate.Tries == 0:
 		a.Why = clean + ", but it is not known how often these steps and settings show the bug on this fleet; " +
 			"measure that with 'sunder repeat --measure' on a server that has the bug"

@@ -28,8 +28,8 @@ type round struct {
 type step struct {
 	fault.Scheduled
 	// id is the index of its event, and told says that the story of the violation has it.
-	id   int
-	told bool
+	id      int
+	inStory bool
 	// overhead is how long its injection and its heal took.
 	overhead time.Duration
 }
@@ -84,7 +84,7 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 	for _, s := range steps {
 		f := byIndex[s.id]
 		f.Began = load.From + time.Duration(s.At)
-		s.told = slices.ContainsFunc(facts, func(fact story.Fact) bool { return fact.Index == f.Index })
+		s.inStory = slices.ContainsFunc(facts, func(fact story.Fact) bool { return fact.Index == f.Index })
 		s.For = min(s.For, fault.Duration(max(violation-f.InForce, 0)+overrun))
 		s.Leader = leaderAt(elections, f.Began)
 		s.When = eventBefore(notes, elections, previous, f.Began)
@@ -106,14 +106,15 @@ func roundOf(h *history.History, violation time.Duration, facts []story.Fact) (r
 }
 
 // electionsOf returns the first sign of the leader of each new term.
-func electionsOf(notes *history.Notes) (all []history.Said[history.Claim]) {
+func electionsOf(notes *history.Notes) (all []history.Observed[history.Claim]) {
 	claims := slices.Clone(notes.Claims)
 	for _, s := range notes.Statuses {
 		if s.What.Role == "leader" && len(notes.Claims) == 0 {
-			claims = append(claims, history.Said[history.Claim]{At: s.At, Node: s.Node, What: history.Claim{Term: s.What.Term}})
+			claim := history.Claim{Term: s.What.Term}
+			claims = append(claims, history.Observed[history.Claim]{At: s.At, Node: s.Node, What: claim})
 		}
 	}
-	var last history.Said[history.Claim]
+	var last history.Observed[history.Claim]
 	for _, c := range claims {
 		isNew := c.What.Term > last.What.Term || c.What.Term == last.What.Term && c.Node != last.Node
 		if isNew && slices.Contains(notes.Test.Nodes, c.Node) {
@@ -124,7 +125,7 @@ func electionsOf(notes *history.Notes) (all []history.Said[history.Claim]) {
 	return all
 }
 
-func leaderAt(elections []history.Said[history.Claim], at time.Duration) (leader string) {
+func leaderAt(elections []history.Observed[history.Claim], at time.Duration) (leader string) {
 	for _, c := range elections {
 		if c.At <= at {
 			leader = c.Node
@@ -134,7 +135,7 @@ func leaderAt(elections []history.Said[history.Claim], at time.Duration) (leader
 }
 
 // electionBefore returns the trigger that fires at the end of a period, counted from its first election, or nil.
-func electionBefore(elections []history.Said[history.Claim], from, to time.Duration) *fault.Trigger {
+func electionBefore(elections []history.Observed[history.Claim], from, to time.Duration) *fault.Trigger {
 	for _, c := range elections {
 		if from < c.At && c.At <= to {
 			return &fault.Trigger{Event: fault.LeaderElected, After: to - c.At}
@@ -146,15 +147,15 @@ func electionBefore(elections []history.Said[history.Claim], from, to time.Durat
 // eventBefore returns the trigger that fires as long after an event as a fault began after it, or nil. That is the
 // first election since the previous fault, or else a step of the protocol to which the fault seems to react.
 func eventBefore(
-	notes *history.Notes, elections []history.Said[history.Claim], previous, began time.Duration,
+	notes *history.Notes, elections []history.Observed[history.Claim], previous, began time.Duration,
 ) *fault.Trigger {
 	if election := electionBefore(elections, previous, began); election != nil {
 		return election
 	}
 
 	const reaction = 30 * time.Millisecond
-	for _, t := range notes.Told {
-		isEvent := slices.Contains(history.AllTold(), t.What.What) && t.What.What != history.ToldFollower
+	for _, t := range notes.LoggedSteps {
+		isEvent := slices.Contains(history.AllSteps(), t.What.What) && t.What.What != history.StepFollower
 		if isEvent && max(previous, began-reaction) < t.At && t.At <= began {
 			return &fault.Trigger{Event: fault.Logged, What: t.What.What, After: began - t.At}
 		}
@@ -173,13 +174,13 @@ func (r round) windows() (all []round) {
 	if len(r.steps) == 0 {
 		return nil
 	}
-	told := r.keep(func(_ int, s step) bool { return s.told })
+	reported := r.keep(func(_ int, s step) bool { return s.inStory })
 
 	// A loss may be seen long after the fault that the story blames.
 	last := len(r.steps) - 1
 	anchor := last
 	for i, s := range r.steps {
-		if s.told {
+		if s.inStory {
 			anchor = min(i+1, last)
 		}
 	}
@@ -187,7 +188,7 @@ func (r round) windows() (all []round) {
 		anchor = last
 	}
 
-	all = []round{r.upTo(anchor, 5), told, r.upTo(last, 3), r.upTo(anchor, 10)}
+	all = []round{r.upTo(anchor, 5), reported, r.upTo(last, 3), r.upTo(anchor, 10)}
 	seen := map[string]bool{}
 	for i := range slices.Backward(r.steps[:anchor+1]) {
 		if name := r.steps[i].Name(); !seen[name] {
@@ -271,8 +272,8 @@ func (r round) schedule() (steps []fault.Scheduled, every time.Duration) {
 	waits := false
 	for i, s := range r.steps {
 		f := fault.Scheduled{Leader: s.Leader, Fault: s.Fault, For: rounded(max(time.Duration(s.For), leastHold))}
-		if s.Lane == "failover" { // it selects the servers' stock timeouts
-			f.Lane = s.Lane
+		if s.Stream == "failover" { // it selects the servers' stock timeouts
+			f.Stream = s.Stream
 		}
 		switch {
 		case s.When != nil && i > 0 && !r.timed: // the cause of the first step's event is not in the round

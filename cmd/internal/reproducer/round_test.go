@@ -43,10 +43,10 @@ func (r *recording) elect(ms time.Duration, node string, term uint64) {
 func (r *recording) fault(ms, hold time.Duration, name, action string) int {
 	r.At = ms * time.Millisecond
 	index := r.History.Len()
-	family, shape, _ := strings.Cut(name, ":")
+	family, variant, _ := strings.Cut(name, ":")
 	_, nodes, _ := strings.Cut(action, `"nodes":`)
 	nodes, _, _ = strings.Cut(nodes, "]")
-	detail := fmt.Sprintf(`{"family":%q,"shape":%q,"nodes":%s],"deeds":[{%s}]}`, family, shape, nodes, action)
+	detail := fmt.Sprintf(`{"family":%q,"shape":%q,"nodes":%s],"deeds":[{%s}]}`, family, variant, nodes, action)
 	r.Fault(r.faults, name, detail, history.OK, "")
 	r.At += hold * time.Millisecond
 	r.Heal(r.faults)
@@ -155,15 +155,15 @@ func TestWindowsBeginWithTheFaultsNearTheStory(t *testing.T) {
 	for i := range time.Duration(20) {
 		indices = append(indices, h.kill(1000*i, "n1"))
 	}
-	for told, want := range map[int][]int{19: indices[15:], 8: indices[5:10]} {
-		windows := roundOf(&h.History, time.Minute, []story.Fact{{Index: indices[told]}}).windows()
+	for reported, want := range map[int][]int{19: indices[15:], 8: indices[5:10]} {
+		windows := roundOf(&h.History, time.Minute, []story.Fact{{Index: indices[reported]}}).windows()
 		var first []int
 		for _, s := range windows[0].steps {
 			first = append(first, s.id)
 		}
 		require.Equal(t, want, first)
 		require.Len(t, windows[1].steps, 1)
-		require.Equal(t, indices[told], windows[1].steps[0].id)
+		require.Equal(t, indices[reported], windows[1].steps[0].id)
 		require.Len(t, windows[len(windows)-1].steps, 20)
 	}
 }

@@ -60,7 +60,7 @@ func Conditions(dir, signature string) (*reports.Conditions, error) {
 	if result, err := resultWith(stored.History, stored.Results, signature); err == nil {
 		shown = cmp.Or(result.Findings[0].At, shown)
 	}
-	return stored.Summarize().Had.Until(shown), nil
+	return stored.Summarize().Conditions.Until(shown), nil
 }
 
 func readRun(dir string) (reports.Run, error) {
@@ -82,13 +82,13 @@ func Of(dir string, h *history.History, results []checking.Result, signature str
 	test, _ := h.Test()
 	r := &Run{Dir: dir, Test: test, finding: result.Findings[0], workload: result.Workload}
 
-	told := story.Of(h, []checking.Result{result})
-	at := cmp.Or(told.At, h.End())
+	explained := story.Of(h, []checking.Result{result})
+	at := cmp.Or(explained.At, h.End())
 	load, _ := h.Notes().Phase(history.PhaseLoad)
-	r.about = told.Headline
-	r.calm = told.Calm
+	r.about = explained.Headline
+	r.calm = explained.Calm
 	r.elapsed = max(0, min(cmp.Or(r.finding.At, at), load.To, h.End())-load.From)
-	r.round = roundOf(h, at, told.Facts)
+	r.round = roundOf(h, at, explained.Facts)
 	return r, nil
 }
 
@@ -154,7 +154,7 @@ func (r *Run) Seeded(flags Flags) Reproducer {
 	}
 
 	seeded := Reproducer{About: foreign.Clip(r.about, maxAbout), Finding: r.finding.Signature}.With(flags)
-	seeded.NoteOrigins(r.Test.Drawn)
+	seeded.NoteOrigins(r.Test.Randomized)
 	if r.Test.RaceDetector || strings.Contains(r.Test.Target, "+race") {
 		seeded.Needs = []string{string(checking.RaceDetector)}
 	}

@@ -29,7 +29,7 @@ func (r round) written(target string) *Schedule {
 			s.Faults = append(s.Faults, Step{sentence: sentence})
 			continue
 		}
-		f.Fault = &fault.Fault{Family: f.Fault.Family, Shape: f.Fault.Shape, Deeds: f.Fault.Deeds}
+		f.Fault = &fault.Fault{Family: f.Fault.Family, Variant: f.Fault.Variant, Deeds: f.Fault.Deeds}
 		s.Faults = append(s.Faults, Step{object: encode(f), comment: bugreport.Step(target, f)})
 	}
 	return s
@@ -53,7 +53,7 @@ func (r round) sentence(f fault.Scheduled, whom string) string {
 	if json.Unmarshal(f.Fault.Deeds[0].With, &at) == nil && at.Point != "" {
 		what = strings.TrimSuffix(what+":"+at.Point+":"+at.For, ":")
 	}
-	if f.Lane != "" || whom == "" || !r.alwaysChooses(what, whom, f) {
+	if f.Stream != "" || whom == "" || !r.alwaysChooses(what, whom, f) {
 		return ""
 	}
 

@@ -139,7 +139,7 @@ func (s *shrinking) try(ctx context.Context, c candidate, limit time.Duration) (
 	if try.Judged {
 		s.trouble = ""
 	} else if s.trouble != "" || s.made == 0 {
-		s.trouble = try.Blind
+		s.trouble = try.MissingEvidence
 	}
 	s.made++
 	if try.Refused {
@@ -204,7 +204,7 @@ func (s *shrinking) measureAt() time.Time {
 		load = min(load, FreshTries*2*s.meanTime()+s.finalLoad())
 		most = s.Budget / 2
 	}
-	return s.deadline.Add(-min(load+FreshTries*(hit.took-hit.load), most))
+	return s.deadline.Add(-min(load+FreshTries*(hit.elapsed-hit.load), most))
 }
 
 // result returns the best candidate, without a rate.

@@ -51,19 +51,19 @@ type Tester struct {
 // A Try is the result of one run of a reproducer.
 type Try struct {
 	Dir string
-	// Hit is the signature with which it has shown the bug, if it has. Otherwise Blind says why it could have missed
-	// the bug, unless it is evidence that the server does not have it.
-	Hit, Blind string
+	// Hit is the signature with which it has shown the bug, if it has. Otherwise MissingEvidence says why it could have
+	// missed the bug, unless it is evidence that the server does not have it.
+	Hit, MissingEvidence string
 	// Judged says that the run has reached a verdict, and Refused that none with these arguments can.
 	Judged, Refused bool
 
 	// load and took are the durations of the load and of the whole run. cut says that a violation ended the load.
-	load, took time.Duration
-	cut        bool
-	avoided    []string
-	narrowed   []string // the avoided bugs for which random faults spared some nodes
-	needs      []string
-	fleet      string
+	load, elapsed time.Duration
+	cut           bool
+	avoided       []string
+	narrowed      []string // the avoided bugs for which random faults spared some nodes
+	needs         []string
+	fleet         string
 	// found has the signatures of all its violations.
 	found []string
 }
@@ -72,8 +72,8 @@ func (t Try) String() string {
 	switch {
 	case t.Hit != "":
 		return "showed " + t.Hit
-	case t.Blind != "":
-		return "inconclusive: " + t.Blind
+	case t.MissingEvidence != "":
+		return "inconclusive: " + t.MissingEvidence
 	case len(t.found) > 0:
 		return "did not show it, but found " + prose.List(t.found)
 	}
@@ -108,7 +108,7 @@ func (t *Tester) Try(ctx context.Context, r Reproducer) (try Try, err error) {
 		return err
 	})
 	if refusal != nil {
-		return Try{Blind: refusal.Error(), Refused: true}, err
+		return Try{MissingEvidence: refusal.Error(), Refused: true}, err
 	}
 	if err != nil {
 		return try, err
@@ -117,7 +117,7 @@ func (t *Tester) Try(ctx context.Context, r Reproducer) (try Try, err error) {
 	try, err = t.run(ctx, r, dir)
 	try.needs = needs
 	if ctx.Err() != nil && try.Hit == "" {
-		try.Blind = "it was cut short"
+		try.MissingEvidence = "it was cut short"
 	}
 	return try, cmp.Or(err, ctx.Err())
 }
@@ -138,9 +138,9 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 
 	try := t.Judge(r, end)
 	try.Dir = filepath.Join(filepath.Dir(dir), cmp.Or(end.Dir, filepath.Base(dir)))
-	try.took = time.Since(began)
+	try.elapsed = time.Since(began)
 	switch other := t.noteOthers(r, try.Dir, end.Summary); {
-	case try.Hit != "", other == "" && try.Blind != "" && t.KeepInconclusive:
+	case try.Hit != "", other == "" && try.MissingEvidence != "" && t.KeepInconclusive:
 		return try, nil
 	case other == "" && end.Summary != nil && len(end.Summary.Exits) > 0 && t.Others[unexpectedExit] == "":
 		t.Others[unexpectedExit] = try.Dir
@@ -159,11 +159,11 @@ func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
 	if s != nil {
 		try.fleet = s.Fleet
 	}
-	if s != nil && s.Had != nil {
-		try.load = s.Had.Load
-		try.cut = s.Had.FailedFast
-		try.avoided = slices.Sorted(maps.Keys(s.Had.Avoided))
-		try.narrowed = slices.Sorted(maps.Keys(s.Had.Narrowed))
+	if s != nil && s.Conditions != nil {
+		try.load = s.Conditions.Load
+		try.cut = s.Conditions.FailedFast
+		try.avoided = slices.Sorted(maps.Keys(s.Conditions.Avoided))
+		try.narrowed = slices.Sorted(maps.Keys(s.Conditions.Narrowed))
 	}
 	if verdict == checking.Invalid { // a violation counts however the run ended
 		try.Hit = t.hitIn(*s, r.Finding)
@@ -178,12 +178,12 @@ func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
 	switch {
 	case try.Hit != "":
 	case end.Trouble != "":
-		try.Blind = "the run ended early: " + end.Trouble
+		try.MissingEvidence = "the run ended early: " + end.Trouble
 	case !agrees:
 		_, message, _ := strings.Cut("\n"+end.Stderr, "\nsunder: ")
-		try.Blind = fmt.Sprintf("exit code %d: %s", end.Code, strings.TrimSpace(cmp.Or(message, end.Stderr)))
+		try.MissingEvidence = fmt.Sprintf("exit code %d: %s", end.Code, strings.TrimSpace(cmp.Or(message, end.Stderr)))
 	default:
-		try.Blind = r.couldMiss(*s)
+		try.MissingEvidence = r.couldMiss(*s)
 	}
 	return try
 }

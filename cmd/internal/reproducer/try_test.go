@@ -56,7 +56,7 @@ func (s *standIn) Run(ctx context.Context, _ string, args []string) (child.Ended
 }
 
 func clean(change func(*reports.Summary)) child.Ended {
-	s := &reports.Summary{Verdict: checking.Valid, Complete: []string{"linear"}, Had: &reports.Conditions{}}
+	s := &reports.Summary{Verdict: checking.Valid, Complete: []string{"linear"}, Conditions: &reports.Conditions{}}
 	if change != nil {
 		change(s)
 	}
@@ -85,8 +85,8 @@ func TestRepeat(t *testing.T) {
 	})
 	tolerated := clean(func(s *reports.Summary) { s.Tolerated = []string{finding} })
 	cut := invalid("log/panic/x")
-	cut.Summary.Had.FailedFast = true
-	narrowed := clean(func(s *reports.Summary) { s.Had.Narrowed = map[string]string{"x#1": "disk-error"} })
+	cut.Summary.Conditions.FailedFast = true
+	narrowed := clean(func(s *reports.Summary) { s.Conditions.Narrowed = map[string]string{"x#1": "disk-error"} })
 	crashed := clean(nil)
 	crashed.Code = child.Error
 
@@ -231,7 +231,7 @@ func TestNotReproducedIsWrongNoMoreOftenThanItSays(t *testing.T) {
 // returns its mean time to the violation, or 0.
 func shrinkInBubble(
 	t *testing.T, s Shrinker, stopAfter time.Duration, meanTime func(flags Flags, steps []string) time.Duration,
-) (result Result, took time.Duration, err error) {
+) (result Result, elapsed time.Duration, err error) {
 	h := newRecording(t)
 	for i, name := range strings.Fields("kill unplug kill unplug kill unplug kill unplug pause restart compact unplug") {
 		h.fault(300*time.Duration(i), 100, name, fmt.Sprintf(`"deed":%q,"nodes":["n1"]`, name))
@@ -250,12 +250,12 @@ func shrinkInBubble(
 		if first := time.Duration(random.ExpFloat64() * float64(meanTime(flags, steps))); first > 0 && first < load {
 			load = first
 			end = invalid(finding)
-			end.Summary.Had.FailedFast = true
+			end.Summary.Conditions.FailedFast = true
 		}
 		if !wait.Sleep(ctx, load+2*time.Second) {
 			return child.Ended{Code: child.Interrupted}
 		}
-		end.Summary.Had.Load = load
+		end.Summary.Conditions.Load = load
 		return end
 	}}
 	synctest.Test(t, func(t *testing.T) {
@@ -264,12 +264,12 @@ func shrinkInBubble(
 		defer cancel()
 		began := time.Now()
 		result, err = s.Shrink(ctx, seeded, run)
-		took = time.Since(began)
+		elapsed = time.Since(began)
 	})
 
 	left, _ := filepath.Glob(filepath.Join(dir, "*"))
 	require.Equal(t, strings.Fields(result.Hit.Dir), append([]string{}, left...), "only the evidence stays")
-	return result, took, err
+	return result, elapsed, err
 }
 
 func needsTwoSteps(flags Flags, steps []string) time.Duration {
@@ -317,7 +317,7 @@ func TestShrinkKeepsTheServerSettingsThatTheUserGave(t *testing.T) {
 				return invalid(finding)
 			}}
 			run := &Run{finding: checking.Finding{Signature: finding}}
-			run.Test.Drawn = tt.random
+			run.Test.Randomized = tt.random
 			seeded := run.Seeded(settings.with("nemesis", "none").with("no-tap", "true"))
 
 			r, err := s.Shrink(t.Context(), seeded, run)
@@ -329,27 +329,27 @@ func TestShrinkKeepsTheServerSettingsThatTheUserGave(t *testing.T) {
 }
 
 func TestShrinkSaysWhatATryLacks(t *testing.T) {
-	var said strings.Builder
+	var output strings.Builder
 	s := Shrinker{Budget: DefaultBudget, Tries: DefaultTries, Need: DefaultNeed}
-	s.Say = func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
+	s.Say = func(format string, args ...any) { fmt.Fprintf(&output, format+"\n", args...) }
 	_, _, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
 	require.NoError(t, err)
-	require.Regexp(t, `Trying without --target-flag b\.\n2 steps every`, said.String())
+	require.Regexp(t, `Trying without --target-flag b\.\n2 steps every`, output.String())
 }
 
 func TestShrinkKeepsItsBudget(t *testing.T) {
 	s := Shrinker{Budget: time.Minute, Tries: DefaultTries, Need: DefaultNeed}
-	r, took, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
+	r, elapsed, err := shrinkInBubble(t, s, time.Hour, needsTwoSteps)
 	require.NoError(t, err)
-	require.LessOrEqual(t, took, s.Budget)
+	require.LessOrEqual(t, elapsed, s.Budget)
 	require.Equal(t, "5 of 5 tries", r.Rate.String())
 	require.True(t, r.IsMeasured())
 	require.Contains(t, r.Untried, "--tls")
 	require.NotContains(t, r.Doubtful, "--tls")
 
-	r, took, err = shrinkInBubble(t, s, time.Hour, func(Flags, []string) time.Duration { return 0 })
+	r, elapsed, err = shrinkInBubble(t, s, time.Hour, func(Flags, []string) time.Duration { return 0 })
 	require.NoError(t, err)
-	require.Equal(t, s.Budget, took)
+	require.Equal(t, s.Budget, elapsed)
 	require.Zero(t, r.Hit)
 }
 

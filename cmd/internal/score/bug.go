@@ -42,8 +42,8 @@ func explain(run *score.Run, c score.Planned, results []checking.Result, h *hist
 
 // firstTrigger returns when a node first reported that a bug was triggered, or [history.Never].
 func firstTrigger(h *history.History, bug string) time.Duration {
-	for _, t := range h.Notes().Told {
-		if t.What.What == history.ToldBugTriggered && t.What.Bug == bug {
+	for _, t := range h.Notes().LoggedSteps {
+		if t.What.What == history.StepBugTriggered && t.What.Bug == bug {
 			return t.At
 		}
 	}

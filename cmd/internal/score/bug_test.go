@@ -21,7 +21,7 @@ func TestExplain(t *testing.T) {
 			Value: []byte(`{"version":1,"checkers":["linear"],"unrelated":["recovery"]}`),
 		},
 		{
-			Index: 1, Process: history.Observer, F: history.FTold, Node: "n1",
+			Index: 1, Process: history.Observer, F: history.FStep, Node: "n1",
 			Value: []byte(`{"what":"bug-triggered","bug":"forget"}`),
 		},
 	} {
@@ -31,7 +31,7 @@ func TestExplain(t *testing.T) {
 	require.NoError(t, h.Notes().Err())
 	yes, no := true, false
 	for name, tt := range map[string]struct {
-		cell     score.Planned
+		testCase score.Planned
 		violated string
 		want     score.Run
 	}{
@@ -45,7 +45,7 @@ func TestExplain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var run score.Run
-			explain(&run, tt.cell, violationsOf(t, tt.violated), h)
+			explain(&run, tt.testCase, violationsOf(t, tt.violated), h)
 			require.Equal(t, tt.want, run)
 		})
 	}
@@ -74,7 +74,7 @@ func TestOtherBugsOfARunWithATrigger(t *testing.T) {
 		Value: []byte(`{"version":1,"checkers":["linear"],"unrelated":["recovery"]}`),
 	}))
 	require.NoError(t, h.Append(history.Event{
-		Kind: history.Note, Index: 1, At: triggered, Process: history.Observer, F: history.FTold, Node: "n1",
+		Kind: history.Note, Index: 1, At: triggered, Process: history.Observer, F: history.FStep, Node: "n1",
 		Value: []byte(`{"what":"bug-triggered","bug":"forget"}`),
 	}))
 
@@ -130,7 +130,7 @@ func TestOnlyItsOwnCrashFindsABugOfARealServer(t *testing.T) {
 	h := &history.History{}
 	for i, e := range []history.Event{
 		{Process: history.Controller, F: history.FTest, Value: []byte(`{"version":1,"checkers":["log"]}`)},
-		{Process: history.Observer, F: history.FTold, Node: "n1", Value: []byte(`{"what":"bug-triggered","bug":"` + bug + `"}`)},
+		{Process: history.Observer, F: history.FStep, Node: "n1", Value: []byte(`{"what":"bug-triggered","bug":"` + bug + `"}`)},
 	} {
 		e.Kind = history.Note
 		e.Index = i

@@ -108,7 +108,7 @@ A damaged file also gives 1, until you remove it. Otherwise the exit code is 0.`
 }
 
 func (f *Flags) run(cmd *cobra.Command, parts []string) error {
-	cells, former, err := f.Plan()
+	cases, former, err := f.Plan()
 	if err != nil {
 		return cmdline.Usage(cmd, err)
 	}
@@ -129,12 +129,12 @@ func (f *Flags) run(cmd *cobra.Command, parts []string) error {
 	defer func() { _ = unlock() }() // nothing is written after it
 
 	runner := Runner{System: f.System, Out: f.out, Limit: f.limit, Search: f.search}
-	s, err := f.begin(cmd, parts, runner.Planned(cells...), former)
+	s, err := f.begin(cmd, parts, runner.Planned(cases...), former)
 	if err != nil {
 		return cmp.Or(cmd.Context().Err(), cmdline.Usage(cmd, err))
 	}
 	if f.makesRuns() {
-		err = f.makeRuns(cmd, runner, cells, s)
+		err = f.makeRuns(cmd, runner, cases, s)
 	} else {
 		err = s.Publish()
 	}
@@ -156,12 +156,12 @@ func (f *Flags) listRunning(cmd *cobra.Command, former *score.Score) error {
 }
 
 // makeRuns makes the runs that the score lacks.
-func (f *Flags) makeRuns(cmd *cobra.Command, runner Runner, cells []Cell, s Scores) error {
+func (f *Flags) makeRuns(cmd *cobra.Command, runner Runner, cases []TestCase, s Scores) error {
 	var deadline time.Time
 	if f.budget > 0 {
 		deadline = time.Now().Add(f.budget)
 	}
-	prepare := func(ctx context.Context) error { return f.prepare(ctx, cmd, cells, s) }
+	prepare := func(ctx context.Context) error { return f.prepare(ctx, cmd, cases, s) }
 	if err := record.PrepareBy(cmd.Context(), deadline, prepare); err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (f *Flags) makeRuns(cmd *cobra.Command, runner Runner, cells []Cell, s Scor
 			fmt.Fprintf(say, "        %s\n", console.OneLine(r.Why))
 		}
 	}
-	err := runner.Run(cmd.Context(), cells, s.Score)
+	err := runner.Run(cmd.Context(), cases, s.Score)
 	if errors.Is(err, ErrSetUp) {
 		fmt.Fprintln(say, err) // the runs without a verdict fail the score
 		return nil
@@ -186,7 +186,7 @@ func (f *Flags) makeRuns(cmd *cobra.Command, runner Runner, cells []Cell, s Scor
 }
 
 // search implements [Runner].Search.
-func (f *Flags) search(ctx context.Context, c Cell, out string, ended func(child.Ended)) error {
+func (f *Flags) search(ctx context.Context, c TestCase, out string, ended func(child.Ended)) error {
 	s, err := f.NewSearch(c.SearchArgs(), f.limit)
 	if err != nil {
 		return err
@@ -208,8 +208,8 @@ func (f *Flags) search(ctx context.Context, c Cell, out string, ended func(child
 }
 
 // prepare records which servers the score tests, and builds those of the missing runs.
-func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cells []Cell, s Scores) error {
-	for _, c := range onePerServer(cells) {
+func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cases []TestCase, s Scores) error {
+	for _, c := range onePerServer(cases) {
 		tested, err := f.Tested(ctx, c.Args(f.limit), cmd.ErrOrStderr())
 		if err != nil {
 			return fmt.Errorf("--profile %q: %w", c.Profile, err)
@@ -219,7 +219,7 @@ func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cells []Cell, s
 		}
 	}
 
-	missing := slices.DeleteFunc(slices.Clone(cells), func(c Cell) bool {
+	missing := slices.DeleteFunc(slices.Clone(cases), func(c TestCase) bool {
 		return s.Has(c.Profile, c.Bug, c.Seed)
 	})
 	for _, c := range onePerServer(missing) {
@@ -232,9 +232,9 @@ func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cells []Cell, s
 
 // onePerServer returns the first run of each server. A profile has at most two: one with the planted bugs, and one
 // without.
-func onePerServer(cells []Cell) (first []Cell) {
-	for _, c := range cells {
-		sameServer := func(other Cell) bool {
+func onePerServer(cases []TestCase) (first []TestCase) {
+	for _, c := range cases {
+		sameServer := func(other TestCase) bool {
 			return other.Profile == c.Profile && (other.Bug == "") == (c.Bug == "")
 		}
 		if !slices.ContainsFunc(first, sameServer) {
@@ -245,7 +245,7 @@ func onePerServer(cells []Cell) (first []Cell) {
 }
 
 // Plan returns the runs of this shard, and the baseline if there is one.
-func (f *Flags) Plan() (cells []Cell, former *score.Score, err error) {
+func (f *Flags) Plan() (cases []TestCase, former *score.Score, err error) {
 	i, n, err := cmdline.ParseShard(f.shard)
 	switch {
 	case err != nil:
@@ -271,7 +271,7 @@ func (f *Flags) Plan() (cells []Cell, former *score.Score, err error) {
 		if strings.TrimSpace(p) == "" {
 			return nil, nil, errors.New("--profile must not be empty")
 		}
-		if err := f.Try(Cell{Profile: p, Target: f.target, Seed: f.seed}.Args(f.limit)); err != nil {
+		if err := f.Try(TestCase{Profile: p, Target: f.target, Seed: f.seed}.Args(f.limit)); err != nil {
 			return nil, nil, fmt.Errorf("--profile %q: %w", p, err)
 		}
 	}
@@ -279,30 +279,30 @@ func (f *Flags) Plan() (cells []Cell, former *score.Score, err error) {
 	if controls < 0 {
 		controls = len(bugs) * f.seeds
 	}
-	cells = Plan(f.profiles, bugs, controls, f.target, f.seed, f.seeds)
-	return Shard(cells, len(f.profiles), i, n), former, nil
+	cases = Plan(f.profiles, bugs, controls, f.target, f.seed, f.seeds)
+	return Shard(cases, len(f.profiles), i, n), former, nil
 }
 
 // choose returns the bugs that --bugs selects.
-func (f *Flags) choose() (cells []Cell, err error) {
+func (f *Flags) choose() (cases []TestCase, err error) {
 	names := strings.Split(f.bugs, ",")
 	for _, b := range f.Bugs() {
 		if b.Target != f.target {
 			continue
 		}
 		if slices.Contains(groupsOf(b), f.bugs) || slices.Contains(names, b.Name) {
-			cells = append(cells, Cell{Target: b.Target, Bug: b.Name, HeldOut: b.HeldOut, Reports: len(b.Edits) > 0})
+			cases = append(cases, TestCase{Target: b.Target, Bug: b.Name, HeldOut: b.HeldOut, Reports: len(b.Edits) > 0})
 		}
 	}
 	groups := []string{bugsAll, bugsTuned, bugsHeldOut}
-	if !slices.Contains(groups, f.bugs) && len(cells) != len(names) {
+	if !slices.Contains(groups, f.bugs) && len(cases) != len(names) {
 		return nil, fmt.Errorf("%q is not %s, or a list of bugs of %s; 'sunder list bugs' has their names",
 			f.bugs, strings.Join(groups, ", "), f.target)
 	}
-	if len(cells) == 0 {
+	if len(cases) == 0 {
 		return nil, fmt.Errorf("no bugs can be planted in %s", f.target)
 	}
-	return cells, nil
+	return cases, nil
 }
 
 // groupsOf returns the values of --bugs that select a bug without naming it.
@@ -350,11 +350,11 @@ func (f *Flags) conclude(cmd *cobra.Command, s score.Score, former *score.Score)
 				}
 			}
 		}
-		right := s.Right(p)
-		if right.Runs > 0 {
+		controls := s.Controls(p)
+		if controls.Runs > 0 {
 			fmt.Fprintf(w, "%s: without a bug: %d runs, %d false alarms (95 %% confidence: at most %s), %d unknown, "+
 				"%d errors; %.0f operations a second\n",
-				p, right.Runs, right.Alarms, score.Percent(right.Most), right.Unsure, right.Broken, right.Rate)
+				p, controls.Runs, controls.Alarms, score.Percent(controls.Most), controls.Unsure, controls.Broken, controls.Rate)
 		}
 		failed = failed || slices.ContainsFunc(s.Of(p), func(r score.Run) bool { return r.Status == score.Alarm })
 		if former != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// Cell is one planned run.
-type Cell struct {
+// TestCase is one planned run.
+type TestCase struct {
 	Profile string // a profile's name, optionally followed by flags
 	// Bug is empty for a control run.
 	Target, Bug string
@@ -30,7 +30,7 @@ type Cell struct {
 }
 
 // Args returns the arguments of 'sunder run'.
-func (c Cell) Args(limit time.Duration) []string {
+func (c TestCase) Args(limit time.Duration) []string {
 	words := strings.Fields(c.Profile)
 	args := append([]string{
 		"--fail-fast", "--target", c.Target, "--time-limit", limit.String(), "--seed", fmt.Sprint(c.Seed),
@@ -44,33 +44,33 @@ func (c Cell) Args(limit time.Duration) []string {
 
 // Plan returns the runs of a score in order. rights is the number of control runs for each profile. Runs that are
 // compared are adjacent, so that a score that ends early covers all bugs and profiles about equally.
-func Plan(profiles []string, bugs []Cell, rights int, target string, first uint64, seeds int) (cells []Cell) {
-	right := 0
+func Plan(profiles []string, bugs []TestCase, controls int, target string, first uint64, seeds int) (cases []TestCase) {
+	controlRuns := 0
 	for i := range seeds {
 		for j, b := range bugs {
 			for _, p := range profiles {
 				b.Profile, b.Seed = p, seedsOf(b.Bug)+first+uint64(i)
-				cells = append(cells, b)
+				cases = append(cases, b)
 			}
 			// Spread the control runs evenly, each with its own seed.
-			for due := rights * (i*len(bugs) + j + 1) / (seeds * len(bugs)); right < due; right++ {
-				cells = appendControl(cells, profiles, target, first+uint64(right))
+			for due := controls * (i*len(bugs) + j + 1) / (seeds * len(bugs)); controlRuns < due; controlRuns++ {
+				cases = appendControl(cases, profiles, target, first+uint64(controlRuns))
 			}
 		}
 	}
-	for ; right < rights; right++ {
-		cells = appendControl(cells, profiles, target, first+uint64(right))
+	for ; controlRuns < controls; controlRuns++ {
+		cases = appendControl(cases, profiles, target, first+uint64(controlRuns))
 	}
-	return cells
+	return cases
 }
 
 // Shard returns the i-th of n parts of a plan, counting from 1. Runs that are compared stay together. The assignment is
 // shuffled: a plan is periodic, so round-robin would give one part all runs of the same bugs, and the parts would
 // differ greatly in duration.
-func Shard(cells []Cell, profiles, i, n int) (part []Cell) {
-	for k, place := range rand.New(rand.NewPCG(0, 0)).Perm(len(cells) / profiles) {
+func Shard(cases []TestCase, profiles, i, n int) (part []TestCase) {
+	for k, place := range rand.New(rand.NewPCG(0, 0)).Perm(len(cases) / profiles) {
 		if place%n == i-1 {
-			part = append(part, cells[k*profiles:(k+1)*profiles]...)
+			part = append(part, cases[k*profiles:(k+1)*profiles]...)
 		}
 	}
 	return part
@@ -80,11 +80,11 @@ func Shard(cells []Cell, profiles, i, n int) (part []Cell) {
 // try few settings if all bugs shared their seeds. The score's statistics also assume that runs are independent.
 func seedsOf(bug string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(bug))%100_000) * 10_000 }
 
-func appendControl(cells []Cell, profiles []string, target string, seed uint64) []Cell {
+func appendControl(cases []TestCase, profiles []string, target string, seed uint64) []TestCase {
 	for _, p := range profiles {
-		cells = append(cells, Cell{Profile: p, Target: target, Seed: seed})
+		cases = append(cases, TestCase{Profile: p, Target: target, Seed: seed})
 	}
-	return cells
+	return cases
 }
 
 // Runner executes the runs of a score one at a time, because concurrent runs would compete for CPU.
@@ -98,7 +98,7 @@ type Runner struct {
 	Ended func(done, of int, r score.Run)
 	// Search, if set, makes a run of the profile "search". It searches in the directory out for the time limit, and
 	// calls ended after each run. It stops when ctx ends or, if it has no planted bug, at the first finding.
-	Search func(ctx context.Context, c Cell, out string, ended func(child.Ended)) error
+	Search func(ctx context.Context, c TestCase, out string, ended func(child.Ended)) error
 	// System, if set, replaces Program. The command line gives it the checkers and fleets of its catalogue.
 	System record.System
 }
@@ -116,8 +116,8 @@ var ErrSetUp = errors.New("the score was ended, because its runs cannot be set u
 const maxSetUpErrors = 2
 
 // Planned returns runs as the score lists them until they have a result.
-func (r Runner) Planned(cells ...Cell) (plan []score.Planned) {
-	for _, c := range cells {
+func (r Runner) Planned(cases ...TestCase) (plan []score.Planned) {
+	for _, c := range cases {
 		command := child.CommandLine(c.Args(r.Limit))
 		if r.searches(c) {
 			command = r.searchCommand(c)
@@ -130,7 +130,7 @@ func (r Runner) Planned(cells ...Cell) (plan []score.Planned) {
 }
 
 // Run executes the runs that the score lacks or that ended in an error, and saves the score before and after each.
-func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
+func (r Runner) Run(ctx context.Context, cases []TestCase, s *score.Score) error {
 	if err := os.MkdirAll(r.Out, 0o755); err != nil {
 		return err
 	}
@@ -139,12 +139,12 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 	if r.System == nil {
 		scores.System = record.Machine{Program: r.Program}
 	}
-	plan := r.Planned(cells...)
+	plan := r.Planned(cases...)
 	scores.Plan(plan...)
 
 	began := time.Now()
 	setUpErrors := map[string]int{}
-	for i, c := range cells {
+	for i, c := range cases {
 		if s.Has(c.Profile, c.Bug, c.Seed) {
 			continue
 		}
@@ -166,7 +166,7 @@ func (r Runner) Run(ctx context.Context, cells []Cell, s *score.Score) error {
 		if err := scores.End(run); err != nil {
 			return err
 		}
-		r.Ended(i+1, len(cells), run)
+		r.Ended(i+1, len(cases), run)
 
 		setUpErrors[c.Profile]++
 		if setUp {
@@ -189,7 +189,7 @@ func overBudget(plan []score.Planned) (marked []score.Planned) {
 
 // run executes one run. An error means that it could not be recorded, and was not started.
 func (r Runner) run(
-	ctx context.Context, scores Scores, c Cell, p score.Planned,
+	ctx context.Context, scores Scores, c TestCase, p score.Planned,
 ) (run score.Run, setUp bool, err error) {
 	if r.searches(c) {
 		return r.search(ctx, scores, c, p)

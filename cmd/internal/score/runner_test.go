@@ -19,25 +19,25 @@ import (
 )
 
 func TestPlan(t *testing.T) {
-	bugs := []Cell{{Target: "raft", Bug: "a"}, {Target: "raft", Bug: "b", HeldOut: true}}
-	cells := Plan([]string{"swarm", "fixed"}, bugs, 4, "raft", 7, 2)
+	bugs := []TestCase{{Target: "raft", Bug: "a"}, {Target: "raft", Bug: "b", HeldOut: true}}
+	cases := Plan([]string{"swarm", "fixed"}, bugs, 4, "raft", 7, 2)
 	var words []string
-	for _, c := range cells {
+	for _, c := range cases {
 		words = append(words, fmt.Sprintf("%s/%s/%d", c.Profile, c.Bug, c.Seed-seedsOf(c.Bug)))
 	}
-	require.NotEqual(t, cells[0].Seed, cells[4].Seed, "each bug meets other settings")
-	require.Equal(t, cells[4], Plan([]string{"swarm"}, bugs[1:], 0, "raft", 7, 1)[0], "whichever other bugs are scored")
+	require.NotEqual(t, cases[0].Seed, cases[4].Seed, "each bug meets other settings")
+	require.Equal(t, cases[4], Plan([]string{"swarm"}, bugs[1:], 0, "raft", 7, 1)[0], "whichever other bugs are scored")
 	require.Equal(t, strings.Fields("swarm/a/7 fixed/a/7 swarm//7 fixed//7 swarm/b/7 fixed/b/7 swarm//8 fixed//8 "+
 		"swarm/a/8 fixed/a/8 swarm//9 fixed//9 swarm/b/8 fixed/b/8 swarm//10 fixed//10"), words)
 	require.Len(t, Plan([]string{"swarm"}, bugs, 0, "raft", 1, 3), 6)
 	require.Equal(t, "--fail-fast --target raft --time-limit 1m0s --seed 7 --profile swarm --latency 0s --bug a",
-		strings.Join(Cell{Profile: "swarm --latency 0s", Target: "raft", Bug: "a", Seed: 7}.Args(time.Minute), " "))
+		strings.Join(TestCase{Profile: "swarm --latency 0s", Target: "raft", Bug: "a", Seed: 7}.Args(time.Minute), " "))
 }
 
 func TestShard(t *testing.T) {
-	cells := Plan([]string{"swarm", "fixed"}, []Cell{{Bug: "a"}}, 20, "raft", 1, 20) // runs with and without the bug alternate
-	first, second := Shard(cells, 2, 1, 2), Shard(cells, 2, 2, 2)
-	require.ElementsMatch(t, cells, slices.Concat(first, second))
+	cases := Plan([]string{"swarm", "fixed"}, []TestCase{{Bug: "a"}}, 20, "raft", 1, 20) // runs with and without the bug alternate
+	first, second := Shard(cases, 2, 1, 2), Shard(cases, 2, 2, 2)
+	require.ElementsMatch(t, cases, slices.Concat(first, second))
 	require.Len(t, first, len(second))
 	bugs := map[string]bool{}
 	for pair := range slices.Chunk(first, 2) {
@@ -67,15 +67,15 @@ touch $dir/report.html; echo $dir/report.html; exit $code`
 
 func TestRun(t *testing.T) {
 	out := t.TempDir()
-	var bugs []Cell
+	var bugs []TestCase
 	for _, bug := range []string{"found", "missed", "unsure", "crash"} {
-		bugs = append(bugs, Cell{Target: "raft", Bug: bug})
+		bugs = append(bugs, TestCase{Target: "raft", Bug: bug})
 	}
-	cells := Plan([]string{"swarm"}, bugs, 1, "raft", 1, 1)
+	cases := Plan([]string{"swarm"}, bugs, 1, "raft", 1, 1)
 	ended := 0
 	r := Runner{Program: clitest.Shim(t, pretend), Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) { ended++ }}
 	s := score.Score{Limit: time.Minute, Profiles: []string{"swarm"}}
-	require.NoError(t, r.Run(t.Context(), cells, &s))
+	require.NoError(t, r.Run(t.Context(), cases, &s))
 	got := map[string]score.Status{}
 	for _, run := range s.Runs {
 		got[run.Bug] = run.Status
@@ -93,22 +93,22 @@ func TestRun(t *testing.T) {
 	saved, err := score.Read(out)
 	require.NoError(t, err)
 	require.Len(t, saved.Runs, 5)
-	require.NoError(t, r.Run(t.Context(), append(cells, Cell{Profile: "swarm", Target: "raft", Bug: "found", Seed: 2}), &saved))
+	require.NoError(t, r.Run(t.Context(), append(cases, TestCase{Profile: "swarm", Target: "raft", Bug: "found", Seed: 2}), &saved))
 	require.Equal(t, 7, ended, "the new one, and the one that came to no verdict")
 
 	// Without enough budget, no run starts and no result is lost. An interrupted score can be resumed.
 	r.Budget = time.Second
-	require.NoError(t, r.Run(t.Context(), cells, &saved))
+	require.NoError(t, r.Run(t.Context(), cases, &saved))
 	require.Len(t, saved.Runs, 6)
-	require.NoError(t, r.Run(t.Context(), []Cell{{Profile: "swarm", Target: "raft", Seed: 9}}, &saved))
+	require.NoError(t, r.Run(t.Context(), []TestCase{{Profile: "swarm", Target: "raft", Seed: 9}}, &saved))
 	require.Equal(t, 7, ended)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	require.ErrorIs(t, r.Run(ctx, cells, &score.Score{}), context.Canceled)
+	require.ErrorIs(t, r.Run(ctx, cases, &score.Score{}), context.Canceled)
 }
 
 // runOne returns the result of a run, which must get as far as its load.
-func runOne(t *testing.T, r Runner, c Cell) score.Run {
+func runOne(t *testing.T, r Runner, c TestCase) score.Run {
 	scores := Scores{
 		Score: &score.Score{Limit: r.Limit}, Path: r.Out, System: record.Machine{Program: r.Program},
 	}
@@ -136,7 +136,7 @@ func TestAnAttemptIsRecordedBeforeItStarts(t *testing.T) {
 
 func TestAnUnrelatedViolationIsAnAlarm(t *testing.T) {
 	r := Runner{Program: clitest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute}
-	run := runOne(t, r, Cell{Profile: "swarm", Target: "raft", Bug: "unrelated"})
+	run := runOne(t, r, TestCase{Profile: "swarm", Target: "raft", Bug: "unrelated"})
 	require.Equal(t, score.Alarm, run.Status)
 	require.Equal(t, time.Minute, run.After)
 	require.True(t, exists(filepath.Join(r.Out, run.Dir)), "the run is kept")
@@ -152,13 +152,13 @@ func TestSetUpErrorsEndAScore(t *testing.T) {
 		"crash crash found":           {3, nil},
 	} {
 		t.Run(bugs, func(t *testing.T) {
-			var cells []Cell
+			var cases []TestCase
 			for i, bug := range strings.Fields(bugs) {
-				cells = append(cells, Cell{Profile: "swarm", Target: "raft", Bug: bug, Seed: uint64(i)})
+				cases = append(cases, TestCase{Profile: "swarm", Target: "raft", Bug: bug, Seed: uint64(i)})
 			}
 			r := Runner{Program: clitest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
 			s := score.Score{Schema: score.Schema, Limit: r.Limit}
-			require.ErrorIs(t, r.Run(t.Context(), cells, &s), want.err)
+			require.ErrorIs(t, r.Run(t.Context(), cases, &s), want.err)
 			require.Len(t, s.Runs, want.runs)
 		})
 	}
@@ -179,7 +179,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 	} {
 		program := clitest.Shim(t, pretend)
 		r := Runner{Out: t.TempDir(), Limit: time.Minute}
-		r.Search = func(ctx context.Context, _ Cell, out string, ended func(child.Ended)) error {
+		r.Search = func(ctx context.Context, _ TestCase, out string, ended func(child.Ended)) error {
 			for _, bug := range c.bugs {
 				end, err := child.RunIn(ctx, program, newRunDir(t, out), []string{"--bug", bug})
 				require.NoError(t, err)
@@ -187,7 +187,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 			}
 			return nil
 		}
-		run := runOne(t, r, Cell{Profile: "search --nodes 3", Target: "raft", Bug: "b", Seed: 4})
+		run := runOne(t, r, TestCase{Profile: "search --nodes 3", Target: "raft", Bug: "b", Seed: 4})
 		require.Equal(t, c.want, run.Status, c.bugs)
 		require.Equal(t, c.want == score.Found, run.After < r.Limit)
 		require.Equal(t, "sunder search --time-budget 1m0s --seed 4 --target raft --profile search --nodes 3 --bug b",
@@ -199,7 +199,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 func searchOf(t *testing.T, after func(), bugs ...string) Runner {
 	program := clitest.Shim(t, pretend)
 	r := Runner{Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
-	r.Search = func(ctx context.Context, _ Cell, out string, ended func(child.Ended)) error {
+	r.Search = func(ctx context.Context, _ TestCase, out string, ended func(child.Ended)) error {
 		for _, bug := range bugs {
 			if ctx.Err() != nil {
 				break
@@ -228,7 +228,7 @@ func TestASearchListsOtherBugsAndGoesOn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := searchOf(t, func() {}, c.runs...)
-			require.NoError(t, r.Run(t.Context(), []Cell{{Profile: "search", Bug: c.planted}}, &score.Score{}))
+			require.NoError(t, r.Run(t.Context(), []TestCase{{Profile: "search", Bug: c.planted}}, &score.Score{}))
 
 			s, err := score.Read(r.Out)
 			require.NoError(t, err)
@@ -245,17 +245,17 @@ func TestAnOtherBugOutlivesAKill(t *testing.T) {
 	var r Runner
 	var killed score.Score
 	r = searchOf(t, func() { killed, _ = score.Read(r.Out) }, "unrelated")
-	cells := []Cell{{Profile: "search", Bug: "b"}}
-	require.NoError(t, r.Run(t.Context(), cells, &score.Score{Tested: map[string]string{"target": "v1"}}))
+	cases := []TestCase{{Profile: "search", Bug: "b"}}
+	require.NoError(t, r.Run(t.Context(), cases, &score.Score{Tested: map[string]string{"target": "v1"}}))
 	require.Empty(t, killed.Runs)
 
 	resumed := Scores{Score: &killed, Path: r.Out, System: record.Machine{}}
-	require.NoError(t, resumed.Recover(t.Context(), r.Planned(cells...)))
+	require.NoError(t, resumed.Recover(t.Context(), r.Planned(cases...)))
 	require.Len(t, killed.OtherBugs, 1)
 	require.Empty(t, killed.Runs, "the search is made again")
 
 	r.Search = searchOf(t, func() {}, "found").Search
-	require.NoError(t, r.Run(t.Context(), cells, &killed))
+	require.NoError(t, r.Run(t.Context(), cases, &killed))
 	require.Equal(t, score.Found, killed.Runs[0].Status)
 	require.Len(t, killed.OtherBugs, 1)
 	require.DirExists(t, filepath.Join(r.Out, killed.OtherBugs[0].Dir))

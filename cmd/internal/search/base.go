@@ -203,7 +203,7 @@ func (s *state) runBaseWithSeed(ctx context.Context, run seededRun, sought []str
 		return err
 	}
 	args := slices.Concat(s.argsOf(run.seed), s.Base.Pin)
-	a, err := s.dir.Begin(record.Attempt{Role: record.OfBase, Twin: run.number, Sought: sought}, baseDir, args)
+	a, err := s.dir.Begin(record.Attempt{Role: record.OfBase, PairedWith: run.number, Sought: sought}, baseDir, args)
 	if err != nil {
 		return err
 	}

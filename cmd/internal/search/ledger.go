@@ -13,7 +13,7 @@ func (s *state) updateLedger(result record.Result) {
 	for _, row := range result.Rows {
 		for _, f := range row.Findings {
 			for _, h := range f.Tonight {
-				if !h.Run.Carried {
+				if !h.Run.FromEarlierSearch {
 					s.entry.Found[f.Signature]++
 				}
 			}
@@ -25,7 +25,7 @@ func (s *state) updateLedger(result record.Result) {
 	s.entry.Unknown = result.Tally.Unknown
 	s.entry.Errors = result.Tally.Errors
 	s.entry.Caveats = result.Tally.Caveats
-	s.entry.Took = result.Took
+	s.entry.Elapsed = result.Elapsed
 	s.ledger.PutSearch(s.entry)
 }
 

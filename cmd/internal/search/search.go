@@ -233,7 +233,7 @@ func (s *state) runTask(ctx context.Context) (task, error) {
 		return func() error {
 			a, process, err := s.dir.End(ctx, ended)
 			if err == nil {
-				s.running += a.End.Took
+				s.running += a.End.Elapsed
 				s.unconcluded = append(s.unconcluded, endedRun{Run{Ended: process, Args: args}, a})
 			}
 			return err

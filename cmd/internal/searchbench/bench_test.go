@@ -98,7 +98,7 @@ func addPart(b *testing.B, s series, seed uint64) {
 	var counted time.Duration
 	searcher.Ended = func(ended search.Run) {
 		began := time.Now()
-		r := run{Status: ended.End.Status, Took: seconds(ended.Elapsed - counted), Load: seconds(ended.End.Load)}
+		r := run{Status: ended.End.Status, Elapsed: seconds(ended.Elapsed - counted), Load: seconds(ended.End.Load)}
 		dir := filepath.Join(searcher.Out, ended.Dir)
 		seen := record.Examine(b.Context(), searcher.System, dir, &ended.Ended)
 		if h, _, err := history.ReadDir(dir); err == nil && seen.Results != nil {

@@ -121,7 +121,7 @@ func TestAFindNeedsItsOwnTriggerAndSymptom(t *testing.T) {
 func TestAnAmbiguousRunIsNoMiss(t *testing.T) {
 	const stale, alsoStale = "etcd-read-one-ack", "etcd-compare-local"
 	find := run{
-		Took: 60, Bugs: []string{stale, alsoStale}, Triggered: map[string]float64{stale: 1},
+		Elapsed: 60, Bugs: []string{stale, alsoStale}, Triggered: map[string]float64{stale: 1},
 		Violations: []violation{{Signature: "linear/stale-read", At: 20}},
 	}
 	ambiguous, miss := find, find
@@ -161,7 +161,7 @@ func TestGroups(t *testing.T) {
 
 // The simulated bugs have known rates, from one find in five hours to one in two minutes.
 func TestTheIntervalCoversTheTruth(t *testing.T) {
-	const measurements, runsInEach, took = 40, 240, 45 * time.Second
+	const measurements, runsInEach, elapsed = 40, 240, 45 * time.Second
 	chances := map[string]float64{} // of a find in one run
 	for i, bug := range bugsOf("etcd", hard) {
 		chances[bug] = 0.0025 * math.Pow(150, float64(i)/40)
@@ -171,7 +171,7 @@ func TestTheIntervalCoversTheTruth(t *testing.T) {
 	for _, length := range []time.Duration{10 * time.Minute, time.Hour} {
 		truth := 0.0
 		for _, p := range chances {
-			truth += 1 - math.Pow(1-p, length.Seconds()/took.Seconds())
+			truth += 1 - math.Pow(1-p, length.Seconds()/elapsed.Seconds())
 		}
 		r := rand.New(rand.NewPCG(1, uint64(length)))
 		var covered int
@@ -183,7 +183,7 @@ func TestTheIntervalCoversTheTruth(t *testing.T) {
 					if total[bug].found >= enoughFinds {
 						continue
 					}
-					counts := tally{runs: 1, exposure: took}
+					counts := tally{runs: 1, exposure: elapsed}
 					if r.Float64() < chances[bug] {
 						counts.found = 1
 					}
@@ -208,7 +208,7 @@ func TestTheIntervalCoversTheTruth(t *testing.T) {
 func TestPartsAddUp(t *testing.T) {
 	s := series{t.TempDir(), "etcd", hard}
 	other := series{s.dir, "etcd", ordinary}
-	stored := run{Seed: 7, Took: 40.5, Bugs: []string{"etcd-read-one-ack"}, Triggered: map[string]float64{"etcd-read-one-ack": 1}}
+	stored := run{Seed: 7, Elapsed: 40.5, Bugs: []string{"etcd-read-one-ack"}, Triggered: map[string]float64{"etcd-read-one-ack": 1}}
 	for seed, into := range []series{s, s, other} {
 		part, err := into.createPart(uint64(seed))
 		require.NoError(t, err)

@@ -23,9 +23,9 @@ type run struct {
 	Seed   uint64         `json:"seed"`
 	Nodes  int            `json:"nodes"`
 	Status reports.Status `json:"status"`
-	// Took includes the start of the cluster, the checkers, and the search's own work.
-	Took float64 `json:"took"`
-	Load float64 `json:"load,omitempty"`
+	// Elapsed includes the start of the cluster, the checkers, and the search's own work.
+	Elapsed float64 `json:"took"`
+	Load    float64 `json:"load,omitempty"`
 	// Bugs are those that were on. Triggered has the time of each one's first trigger.
 	Bugs       []string           `json:"bugs"`
 	Triggered  map[string]float64 `json:"triggered,omitempty"`
@@ -47,11 +47,11 @@ const aroundLoad = 8
 // exposure returns the time that the run adds to the exposure of its bugs. A broken cluster can hold a run up for
 // minutes after its load. A search for a single bug does not lose that time before it has found the bug.
 func (r run) exposure() time.Duration {
-	took := r.Took
+	elapsed := r.Elapsed
 	if len(r.Violations) > 0 && r.Load > 0 {
-		took = min(took, r.Load+aroundLoad)
+		elapsed = min(elapsed, r.Load+aroundLoad)
 	}
-	return time.Duration(took * float64(time.Second))
+	return time.Duration(elapsed * float64(time.Second))
 }
 
 // observe adds what a history and its results show.
@@ -62,9 +62,9 @@ func (r *run) observe(h *history.History, results []checking.Result) {
 	r.Bugs = strings.FieldsFunc(test.Bug, func(c rune) bool { return c == ',' })
 
 	r.Triggered = map[string]float64{}
-	for _, told := range slices.Backward(h.Notes().Told) {
-		if told.What.What == history.ToldBugTriggered {
-			r.Triggered[told.What.Bug] = seconds(told.At)
+	for _, step := range slices.Backward(h.Notes().LoggedSteps) {
+		if step.What.What == history.StepBugTriggered {
+			r.Triggered[step.What.Bug] = seconds(step.At)
 		}
 	}
 	for _, result := range results {

@@ -88,7 +88,7 @@ func (s *Spec) fitLimits(p *Plan) error {
 	}
 	err := s.flags.Set("limits", "")
 	delete(p.Randomized, "limits")
-	t.About.Drawn = slices.DeleteFunc(t.About.Drawn, func(name string) bool { return name == "limits" })
+	t.About.Randomized = slices.DeleteFunc(t.About.Randomized, func(name string) bool { return name == "limits" })
 	t.About.Command, t.About.Options = s.command(), optionsOf(s.flags)
 	t.About.Unchecked = append(t.About.Unchecked, "small internal limits, because sunder did not build the server")
 	return err

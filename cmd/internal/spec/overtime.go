@@ -43,11 +43,11 @@ func fitReplay(t *harness.Test) {
 	var outlasts, searched bool
 	var lastStart, end time.Duration
 	for _, f := range t.Schedule.Faults {
-		if stock, ok := t.Target.(target.StockTimeoutSetter); ok && f.Lane == failoverStream {
+		if stock, ok := t.Target.(target.StockTimeoutSetter); ok && f.Stream == failoverStream {
 			stock.UseStockTimeouts()
 		}
-		outlasts = outlasts || f.Lane == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"
-		searched = searched || f.Lane == searchStream
+		outlasts = outlasts || f.Stream == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"
+		searched = searched || f.Stream == searchStream
 		lastStart = max(lastStart, time.Duration(f.At))
 		end = max(end, time.Duration(f.At+f.For))
 	}

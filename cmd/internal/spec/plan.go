@@ -168,11 +168,11 @@ func (s *Spec) describeSettings(about *history.Test, randomized Settings) {
 	about.Started = time.Now()
 	about.Command = s.command()
 	about.Options = optionsOf(s.flags)
-	about.Drawn = slices.Sorted(maps.Keys(randomized))
+	about.Randomized = slices.Sorted(maps.Keys(randomized))
 	about.Build = sunder.BuildInfo()
 
 	about.Lesson = cmp.Or(s.Lesson, s.whyItFails(about.Options))
-	about.Hunt = s.Parts.Targets.ReproCommand(s.Bugs)
+	about.ReproduceWith = s.Parts.Targets.ReproCommand(s.Bugs)
 	about.Unrelated = s.Parts.Targets.UnrelatedTo(s.Bugs, s.Parts.Checkers)
 }
 

@@ -76,7 +76,7 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 	chosen := Settings{
 		"nodes":      nodes,
 		"clients":    strconv.Itoa(clients),
-		"load":       LoadTides,
+		"load":       LoadVariable,
 		"canaries":   "true",
 		"roam":       "true",
 		"op-timeout": timeout.Round(10 * time.Millisecond).String(),
@@ -88,8 +88,8 @@ func swarm(r *rand.Rand, system target.Entry) Settings {
 		chosen["workload"] = system.Workloads[r.IntN(len(system.Workloads))]
 	}
 	var server target.Config
-	if system.Draw != nil {
-		server.Flags = system.Draw(r)
+	if system.RandomFlags != nil {
+		server.Flags = system.RandomFlags(r)
 		if len(server.Flags) > 0 {
 			chosen["target-flag"] = strings.Join(server.Arguments(""), ",")
 		}

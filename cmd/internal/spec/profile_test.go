@@ -223,7 +223,7 @@ func TestLimitsOnAnOpenedFleet(t *testing.T) {
 		require.Equal(t, limitsOf(p), about.Options["limits"])
 		require.Equal(t, !c.built, strings.Contains(about.Command, "--limits ''"))
 		require.Equal(t, !c.built, len(about.Unchecked) > 0)
-		require.Equal(t, c.built && c.args == "", slices.Contains(about.Drawn, "limits"))
+		require.Equal(t, c.built && c.args == "", slices.Contains(about.Randomized, "limits"))
 	}
 }
 

@@ -97,8 +97,8 @@ type Target struct {
 
 // Load patterns.
 const (
-	LoadSteady = "steady"
-	LoadTides  = "tides"
+	LoadSteady   = "steady"
+	LoadVariable = "tides"
 )
 
 // ManualNemesis is the nemesis name that a run with manual faults records.
@@ -245,12 +245,12 @@ func (s *Spec) newTest(target Target, chosen []workload.Named, about history.Tes
 func (s *Spec) setLoad(test *harness.Test) error {
 	switch {
 	case s.Load == LoadSteady:
-	case s.Load != LoadTides:
-		return fmt.Errorf("--load: %w", suggest.Unknown("load", s.Load, []string{LoadSteady, LoadTides}))
+	case s.Load != LoadVariable:
+		return fmt.Errorf("--load: %w", suggest.Unknown("load", s.Load, []string{LoadSteady, LoadVariable}))
 	case s.Given["rate"]:
-		return fmt.Errorf("--load %s varies the rate itself; remove --rate, or use --load %s", LoadTides, LoadSteady)
+		return fmt.Errorf("--load %s varies the rate itself; remove --rate, or use --load %s", LoadVariable, LoadSteady)
 	default:
-		test.Tide = workloads.Tides(s.Seed, test.Clients)
+		test.Load = workloads.RandomLoad(s.Seed, test.Clients)
 	}
 	switch given := s.Given["min-rate"]; {
 	case s.MinRate <= 0:
@@ -260,7 +260,7 @@ func (s *Spec) setLoad(test *harness.Test) error {
 	case given:
 		test.MinRate = s.MinRate
 	default:
-		test.MinRate = sunder.MinRate(test, s.Load == LoadTides)
+		test.MinRate = sunder.MinRate(test, s.Load == LoadVariable)
 	}
 	return nil
 }

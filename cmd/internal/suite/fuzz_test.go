@@ -17,12 +17,12 @@ func FuzzParse(f *testing.F) {
 			require.Regexp(t, `^s\.yaml:`, err.Error())
 			return
 		}
-		require.NotEmpty(t, s.Cells)
-		require.LessOrEqual(t, len(s.Cells), maxCells)
+		require.NotEmpty(t, s.TestCases)
+		require.LessOrEqual(t, len(s.TestCases), maxTestCases)
 		seen := map[string]bool{}
-		for _, c := range s.Cells {
+		for _, c := range s.TestCases {
 			seen[fmt.Sprint(c.Args())] = true
 		}
-		require.Len(t, seen, len(s.Cells))
+		require.Len(t, seen, len(s.TestCases))
 	})
 }

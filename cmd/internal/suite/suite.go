@@ -20,15 +20,15 @@ import (
 
 // Suite is a list of runs.
 type Suite struct {
-	Name  string
-	About string
-	Cells []Cell
+	Name      string
+	About     string
+	TestCases []TestCase
 	// Findings is the path of its file of findings, relative to the suite's file. It may be empty.
 	Findings string
 }
 
-// Cell is one test case of a suite: a combination from its matrix, and the expected outcome.
-type Cell struct {
+// TestCase is one test case of a suite: a combination from its matrix, and the expected outcome.
+type TestCase struct {
 	Target, Fleet, Workload, Nemesis string
 	Seed                             uint64
 	Flags                            map[string]string // of sunder run, without dashes
@@ -41,17 +41,17 @@ type Cell struct {
 	// KeepsSeed says that Seed is the reproducer's own. It may choose the faults, so a suite's --seed does not change it.
 	KeepsSeed bool
 
-	// varies says for which of its [Cell.parts] a named entry has several values.
+	// varies says for which of its [TestCase.parts] a named entry has several values.
 	varies [4]bool
 }
 
-func (c Cell) parts() []string { return []string{c.Target, c.Fleet, c.Workload, c.Nemesis} }
+func (c TestCase) parts() []string { return []string{c.Target, c.Fleet, c.Workload, c.Nemesis} }
 
 // Name returns the test case's name, which is unique in its suite.
-func (c Cell) Name() string { return fmt.Sprintf("%s seed %d", c.Class(), c.Seed) }
+func (c TestCase) Name() string { return fmt.Sprintf("%s seed %d", c.Class(), c.Seed) }
 
 // Class returns the name without the seed. For a named entry, that is its name and the values that vary within it.
-func (c Cell) Class() string {
+func (c TestCase) Class() string {
 	if c.Entry != "" {
 		name := c.Entry
 		for i, part := range c.parts() {
@@ -75,7 +75,7 @@ func (c Cell) Class() string {
 const asRun = "(default)"
 
 // Args returns the arguments of `sunder run`.
-func (c Cell) Args() []string {
+func (c TestCase) Args() []string {
 	args := []string{"--target=" + c.Target, "--fleet=" + c.Fleet}
 	if c.Workload != asRun {
 		args = append(args, "--workload="+c.Workload)
@@ -93,8 +93,8 @@ func (c Cell) Args() []string {
 	return args
 }
 
-// maxCells is the largest number of runs in a suite. If each took a minute, they would take almost a week.
-const maxCells = 10_000
+// maxTestCases is the largest number of runs in a suite. If each took a minute, they would take almost a week.
+const maxTestCases = 10_000
 
 // many is one value or a list of them.
 type many = runflag.Values
@@ -147,14 +147,14 @@ type entry struct {
 	// An expectation that the run cannot meet, for example for want of the checker, is an error.
 	Expect reports.Expectation `yaml:"expect"`
 
-	keepsSeed bool // see [Cell.KeepsSeed]
+	keepsSeed bool // see [TestCase.KeepsSeed]
 }
 
 // Rules validate the parts of a suite: each flag, each test case, and each expectation.
 type Rules struct {
-	Flag   func(name, value string) error
-	Cell   func(Cell) error
-	Expect func(reports.Expectation) error
+	Flag     func(name, value string) error
+	TestCase func(TestCase) error
+	Expect   func(reports.Expectation) error
 }
 
 // Parse reads a suite. Errors include the line and column.
@@ -227,11 +227,11 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 				return nil, wrong(path+".reproducer", err)
 			}
 		}
-		cells, field, err := e.cells(common, own, f.Fleet, rules.Expect)
+		cases, field, err := e.testCases(common, own, f.Fleet, rules.Expect)
 		if err != nil {
 			return nil, wrong(path+field, err)
 		}
-		for _, c := range cells {
+		for _, c := range cases {
 			key := fmt.Sprint(c.Args())
 			if seen[key] {
 				return nil, wrong(path, fmt.Errorf("%s is there twice", c.Name()))
@@ -243,12 +243,12 @@ func Parse(name string, text []byte, rules Rules) (*Suite, error) {
 			}
 			entryOf[c.Class()] = e.Name
 
-			if err := rules.Cell(c); err != nil {
+			if err := rules.TestCase(c); err != nil {
 				return nil, wrong(path, fmt.Errorf("%s: %w", c.Name(), err))
 			}
-			s.Cells = append(s.Cells, c)
-			if len(s.Cells) > maxCells {
-				return nil, wrong(path, fmt.Errorf("there are more than %d runs", maxCells))
+			s.TestCases = append(s.TestCases, c)
+			if len(s.TestCases) > maxTestCases {
+				return nil, wrong(path, fmt.Errorf("there are more than %d runs", maxTestCases))
 			}
 		}
 	}
@@ -275,10 +275,10 @@ func (e entry) checkUnique(earlier []entry) error {
 	return nil
 }
 
-// cells returns all combinations of the values of an entry. If there is an error, field says where it is.
-func (e entry) cells(
+// testCases returns all combinations of the values of an entry. If there is an error, field says where it is.
+func (e entry) testCases(
 	common, own map[string]string, fleets many, expect func(reports.Expectation) error,
-) (cells []Cell, field string, err error) {
+) (cases []TestCase, field string, err error) {
 	or := func(m many, otherwise string) many {
 		if m == nil {
 			return many{otherwise}
@@ -297,8 +297,8 @@ func (e entry) cells(
 			return nil, l.field, errors.New("the list is empty")
 		}
 		product *= max(len(l.many), 1)
-		if product > maxCells {
-			return nil, "", fmt.Errorf("there are more than %d runs", maxCells)
+		if product > maxTestCases {
+			return nil, "", fmt.Errorf("there are more than %d runs", maxTestCases)
 		}
 	}
 	saysValid := e.Expect == reports.ExpectValid
@@ -341,7 +341,7 @@ func (e entry) cells(
 						if err != nil {
 							return nil, ".seed", fmt.Errorf("a seed must be a number from 0 up, got %q", text)
 						}
-						cells = append(cells, Cell{
+						cases = append(cases, TestCase{
 							target, fleet, workload, nemesis, seed, flags, own, e.Expect, e.Name, e.Reproducer, e.keepsSeed, varies,
 						})
 					}
@@ -349,14 +349,14 @@ func (e entry) cells(
 			}
 		}
 	}
-	return cells, "", nil
+	return cases, "", nil
 }
 
 // Shard returns the i-th of n parts of the test cases, counting from 1. It assigns them round-robin, because neighbours
 // take about equally long.
-func Shard(cells []Cell, i, n int) []Cell {
-	var part []Cell
-	for at, c := range cells {
+func Shard(cases []TestCase, i, n int) []TestCase {
+	var part []TestCase
+	for at, c := range cases {
 		if at%n == i-1 {
 			part = append(part, c)
 		}

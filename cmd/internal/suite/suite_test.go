@@ -21,7 +21,7 @@ var anything = Rules{
 		}
 		return nil
 	},
-	Cell: func(c Cell) error {
+	TestCase: func(c TestCase) error {
 		if c.Target == "mysql" {
 			return errors.New(`unknown target "mysql"`)
 		}
@@ -45,13 +45,13 @@ runs:
 `), anything)
 	require.NoError(t, err)
 	require.Equal(t, "what runs at night", s.About)
-	require.Len(t, s.Cells, 9)
-	require.Equal(t, Cell{
+	require.Len(t, s.TestCases, 9)
+	require.Equal(t, TestCase{
 		Target: "etcd@v3.6.16", Fleet: "docker", Workload: asRun, Nemesis: "partition", Seed: 1,
 		Flags: map[string]string{"time-limit": "20s"}, Expect: reports.ExpectValid,
-	}, s.Cells[0])
-	require.Equal(t, "consul/docker/(default)/kill,pause seed 2", s.Cells[7].Name())
-	last := s.Cells[8]
+	}, s.TestCases[0])
+	require.Equal(t, "consul/docker/(default)/kill,pause seed 2", s.TestCases[7].Name())
+	last := s.TestCases[8]
 	require.Equal(t, reports.ExpectInvalid, last.Expect)
 	require.Equal(t, "raft/auto/(default)/(default) bug=stale-read nodes=3 time-limit=5s seed 1", last.Name())
 	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--seed=1", "--bug=stale-read", "--nodes=3", "--time-limit=5s"}, last.Args())
@@ -61,10 +61,10 @@ runs:
 func TestDefaultsOfARun(t *testing.T) {
 	s, err := Parse("s.yaml", []byte("defaults: run\nruns:\n  - target: etcd\n  - {workload: 'kv,lease', nemesis: kill}"), anything)
 	require.NoError(t, err)
-	require.Equal(t, []string{"--target=etcd", "--fleet=auto", "--seed=1"}, s.Cells[0].Args())
-	require.Equal(t, "etcd/auto/(default)/(default) seed 1", s.Cells[0].Name())
+	require.Equal(t, []string{"--target=etcd", "--fleet=auto", "--seed=1"}, s.TestCases[0].Args())
+	require.Equal(t, "etcd/auto/(default)/(default) seed 1", s.TestCases[0].Name())
 	require.Equal(t, []string{"--target=raft", "--fleet=auto", "--workload=kv,lease", "--nemesis=kill", "--seed=1"},
-		s.Cells[1].Args())
+		s.TestCases[1].Args())
 
 	_, err = Parse("s.yaml", []byte("defaults: all\nruns: [{}]"), anything)
 	require.ErrorContains(t, err, `s.yaml:1:11: the only value of defaults is "run"`)
@@ -78,7 +78,7 @@ runs:
 `), anything)
 	require.NoError(t, err)
 	want := map[string]string{"server-config": "a.hcl,b.hcl", "nodes": "3", "target-flag": `"a=1,2",b=3,c=4`, "threshold": ""}
-	require.Equal(t, want, s.Cells[0].Flags)
+	require.Equal(t, want, s.TestCases[0].Flags)
 
 	for list, want := range map[string]string{
 		"nodes: [3, 5]":          "s.yaml:1:23: --nodes cannot be repeated",
@@ -112,9 +112,9 @@ func TestAnEntryRunsAReproducer(t *testing.T) {
 	} {
 		s, err := Parse("s.yaml", []byte("flags: {time-limit: 20s}\nruns: [{reproducer: r.yaml, "+fields+"}]"), anything)
 		require.NoError(t, err, fields)
-		require.Len(t, s.Cells, 1)
-		require.Equal(t, want.name, s.Cells[0].Name())
-		require.Equal(t, want.args, strings.Join(s.Cells[0].Args(), " "))
+		require.Len(t, s.TestCases, 1)
+		require.Equal(t, want.name, s.TestCases[0].Name())
+		require.Equal(t, want.args, strings.Join(s.TestCases[0].Args(), " "))
 	}
 }
 
@@ -127,7 +127,7 @@ func TestASuiteAddsPairsToThoseOfAReproducer(t *testing.T) {
 	text := "flags: {target-flag: 'a=0,c=0', image: mine}\nruns: [{reproducer: " + dir + ", flags: {target-flag: b=2}}]"
 	s, err := Parse("s.yaml", []byte(text), anything)
 	require.NoError(t, err)
-	require.Equal(t, map[string]string{"profile": "fixed", "image": "mine", "target-flag": "c=0,a=1,b=2"}, s.Cells[0].Flags)
+	require.Equal(t, map[string]string{"profile": "fixed", "image": "mine", "target-flag": "c=0,a=1,b=2"}, s.TestCases[0].Flags)
 }
 
 func TestMistakesWithReproducers(t *testing.T) {
@@ -190,20 +190,20 @@ func TestParseRefuses(t *testing.T) {
 
 // Shards partition the test cases into parts of about equal size.
 func TestShard(t *testing.T) {
-	var cells []Cell
+	var cases []TestCase
 	for i := range 10 {
-		cells = append(cells, Cell{Seed: uint64(i)})
+		cases = append(cases, TestCase{Seed: uint64(i)})
 	}
 	for n := 1; n <= 12; n++ {
 		seen := make(map[uint64]bool)
 		for i := 1; i <= n; i++ {
-			part := Shard(cells, i, n)
-			require.LessOrEqual(t, len(part), (len(cells)+n-1)/n)
+			part := Shard(cases, i, n)
+			require.LessOrEqual(t, len(part), (len(cases)+n-1)/n)
 			for _, c := range part {
 				require.False(t, seen[c.Seed])
 				seen[c.Seed] = true
 			}
 		}
-		require.Len(t, seen, len(cells), fmt.Sprint(n))
+		require.Len(t, seen, len(cases), fmt.Sprint(n))
 	}
 }

@@ -23,10 +23,10 @@ func (b Bug) Command() string { return "sunder run " + strings.Join(b.Args(), " 
 // Args returns the arguments of [Bug.Command].
 func (b Bug) Args() []string {
 	args := []string{"--target", b.Target, "--bug", b.Name}
-	if b.Hunt != "" { // the command specifies everything that matters
+	if b.ReproduceWith != "" { // the command specifies everything that matters
 		args = append(args, "--profile", "fixed")
 	}
-	return append(args, strings.Fields(b.Hunt)...)
+	return append(args, strings.Fields(b.ReproduceWith)...)
 }
 
 // Bugs returns all bugs that can be planted, with the targets that have them, sorted by name.
@@ -65,13 +65,13 @@ func (s Set) UnknownBug(target string, bugs []string) error {
 
 // Reproducible returns the bugs that have a reproduction command.
 func (s Set) Reproducible() []Bug {
-	return slices.DeleteFunc(s.Bugs(), func(b Bug) bool { return b.Hunt == "" })
+	return slices.DeleteFunc(s.Bugs(), func(b Bug) bool { return b.ReproduceWith == "" })
 }
 
 // ReproCommand returns the reproduction command of a single planted bug, or "".
 func (s Set) ReproCommand(bugs []string) string {
 	for _, b := range s.Bugs() {
-		if slices.Equal(bugs, []string{b.Name}) && b.Hunt != "" {
+		if slices.Equal(bugs, []string{b.Name}) && b.ReproduceWith != "" {
 			return b.Command()
 		}
 	}

@@ -167,7 +167,8 @@ func (r Row) entries() string {
 func (k Known) extensions(r Row) (entries []string) {
 	for _, t := range k.Tickets {
 		accepts := func(name string) bool {
-			return history.RelatedSignatures(name, r.Findings[0].Signature) && k.Reason(r.Target, Violation{Signature: name}) == t.About
+			return history.RelatedSignatures(name, r.Findings[0].Signature) &&
+				k.Reason(r.Target, Violation{Signature: name}) == t.About
 		}
 		if !t.isClaim() && !slices.ContainsFunc(t.Signatures, r.has) && slices.ContainsFunc(t.Signatures, accepts) {
 			longer := entry(r.Target, slices.Concat(t.Signatures, r.signatures()), "ticket: "+strconv.Quote(t.About))

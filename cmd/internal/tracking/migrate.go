@@ -148,7 +148,7 @@ func (f *FindingV1) migrate() {
 	f.Example.Signature = f.Signature
 	f.Example.Sentence = f.Sentence
 	f.Example.Command = f.Command
-	if f.Example.Had == nil && strings.Contains(f.First.Server+f.Last.Server, "+"+target.RaceEdition) {
+	if f.Example.Conditions == nil && strings.Contains(f.First.Server+f.Last.Server, "+"+target.RaceEdition) {
 		f.Example.Raced = true
 	}
 	f.Sources = []Source{{

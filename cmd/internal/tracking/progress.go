@@ -163,7 +163,7 @@ func (s *Source) addRepeat(run *Run, r Row, isHit bool) {
 		s.Misses = 0
 		s.Confirmed = true
 		if v, ok := run.violation(s.Example.Signature); ok {
-			s.Example.Had = fewerFaults(s.Example.Had, v.Had)
+			s.Example.Conditions = fewerFaults(s.Example.Conditions, v.Conditions)
 		}
 		return
 	}

@@ -26,11 +26,12 @@ const (
 // A Run is a run that has ended. Its Example describes it, without what depends on a violation.
 type Run struct {
 	Example
-	// Number identifies it for the caller. Carried says that an earlier search has made it, and never reported it.
-	Number  int
-	Carried bool
-	Kind    Kind
-	Started time.Time
+	// Number identifies it for the caller. FromEarlierSearch says that an earlier search has made it, and never reported
+	// it.
+	Number            int
+	FromEarlierSearch bool
+	Kind              Kind
+	Started           time.Time
 	// Server is the target with its version. Deployment adds the options that change it, and is empty if not known.
 	Server, Deployment string
 	// Build is equal for runs whose servers have the same code and settings. It is empty if that cannot be known.
@@ -65,8 +66,8 @@ type Violation struct {
 	KnownBug  string `json:"known_bug,omitempty"` // see [reports.SuiteFinding]
 	// Formerly has its former signatures, which are broader.
 	Formerly []string `json:"formerly,omitempty"`
-	// Had is what the run had had when it showed the violation.
-	Had *reports.Conditions `json:"had,omitempty"`
+	// Conditions is what the run had had when it showed the violation.
+	Conditions *reports.Conditions `json:"had,omitempty"`
 	// Expected says that the test case allows it, so that it is no finding.
 	Expected bool `json:"expected,omitempty"`
 }
@@ -106,10 +107,10 @@ type Example struct {
 	// Settings are its values of the flags that describe the load. Profile has chosen the server's from its seed.
 	Settings map[string]string `json:"settings,omitempty"`
 	Profile  string            `json:"profile,omitempty"`
-	// Had is what it had had when it showed the finding. A repeat needs the same. If it is nil, only its history
+	// Conditions is what it had had when it showed the finding. A repeat needs the same. If it is nil, only its history
 	// has that, and Raced says whether it had the race detector.
-	Had   *reports.Conditions `json:"had,omitempty"`
-	Raced bool                `json:"raced,omitempty"`
+	Conditions *reports.Conditions `json:"had,omitempty"`
+	Raced      bool                `json:"raced,omitempty"`
 	// Ignored has the signatures of known bugs that its faults may trigger, and that the job avoids.
 	Ignored []string `json:"ignored,omitempty"`
 	// Shrunk says that a night has tried to make a reproducer of it. Measured says that it is a try of one, which is in
@@ -128,7 +129,7 @@ func (e Example) Path(evidence string) string {
 
 // NeedsRaceDetector reports whether the example had the race detector.
 func (e Example) NeedsRaceDetector() bool {
-	return e.Raced || e.Had != nil && slices.Contains(e.Had.Instruments, checking.RaceDetector)
+	return e.Raced || e.Conditions != nil && slices.Contains(e.Conditions.Instruments, checking.RaceDetector)
 }
 
 // exampleOf returns a run as the example of one of its violations.
@@ -138,7 +139,7 @@ func (r *Run) exampleOf(v Violation) Example {
 	e.Signature = v.Signature
 	e.Sentence = foreign.Clip(strings.TrimSuffix(v.Why, ".")+".", maxSentence)
 	e.KnownBug = v.KnownBug
-	e.Had = v.Had
+	e.Conditions = v.Conditions
 	e.Measured = false
 	return e
 }

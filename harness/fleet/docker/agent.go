@@ -124,8 +124,8 @@ func (f *Fleet) startNodeAgent(ctx context.Context, r testcontainers.ContainerRe
 
 // lastOutput returns the end of the agent's own messages, as the end of an error.
 func (a *agent) lastOutput() string {
-	if said := a.stderr.String(); said != "" {
-		return "; its last output was: " + said
+	if text := a.stderr.String(); text != "" {
+		return "; its last output was: " + text
 	}
 	return ""
 }

@@ -45,9 +45,9 @@ func TestErrorsInAProgressStream(t *testing.T) {
 			_ = json.NewEncoder(w).Encode(first) // the client reports a broken stream
 			_, _ = w.Write([]byte(last))
 		}))
-		var said []string
-		err := fake.connect(t).Pull(t.Context(), "localhost/store:1", func(line string) { said = append(said, line) })
+		var reported []string
+		err := fake.connect(t).Pull(t.Context(), "localhost/store:1", func(line string) { reported = append(reported, line) })
 		require.ErrorContains(t, err, want)
-		require.Equal(t, []string{"3f Downloading 25 %"}, said)
+		require.Equal(t, []string{"3f Downloading 25 %"}, reported)
 	}
 }

@@ -66,9 +66,9 @@ func TestPull(t *testing.T) {
 	require.NoError(t, err)
 	require.False(t, ok)
 
-	said := 0
-	require.NoError(t, e.Pull(ctx, ref, func(string) { said++ }))
-	require.Positive(t, said)
+	reported := 0
+	require.NoError(t, e.Pull(ctx, ref, func(string) { reported++ }))
+	require.Positive(t, reported)
 	_, ok, err = e.HasImage(ctx, ref)
 	require.NoError(t, err)
 	require.True(t, ok)

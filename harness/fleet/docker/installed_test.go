@@ -19,25 +19,25 @@ func TestHostProgramInAnImage(t *testing.T) {
 	defer e.Close()
 	ls, err := exec.LookPath("ls")
 	require.NoError(t, err)
-	var said strings.Builder
-	files, err := e.filesImage(t.Context(), []string{ls}, &said)
+	var output strings.Builder
+	files, err := e.filesImage(t.Context(), []string{ls}, &output)
 	require.NoError(t, err)
 	own, err := ownImage()
 	require.NoError(t, err)
 	f := planned(t, Config{Agent: own, Image: files})
 	require.Equal(t, nodeagent.Program+"\n", outputOf(t, f, node.Spec{Command: []string{ls, nodeagent.Program}}))
 
-	said.Reset()
-	again, err := e.filesImage(t.Context(), []string{ls}, &said)
+	output.Reset()
+	again, err := e.filesImage(t.Context(), []string{ls}, &output)
 	require.NoError(t, err)
 	require.Equal(t, files, again)
-	require.Empty(t, said.String(), "it is not made twice")
+	require.Empty(t, output.String(), "it is not made twice")
 
 	removed, err := e.cleanImages(t.Context())
 	require.NoError(t, err)
 	require.NotContains(t, removed, own, "it is of this sunder")
 	require.NotContains(t, removed, files)
 
-	_, err = e.filesImage(t.Context(), []string{"/nowhere/program"}, &said)
+	_, err = e.filesImage(t.Context(), []string{"/nowhere/program"}, &output)
 	require.ErrorContains(t, err, "/nowhere/program")
 }

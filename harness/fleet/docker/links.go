@@ -179,20 +179,20 @@ func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]ti
 			numbers = append(numbers, probes[l].number)
 		}
 		times, err := nodeagent.Call[map[uint64]int64](ctx, p.conn, "Container.Arrived", numbers)
-		took := map[node.Link]time.Duration{}
+		durations := map[node.Link]time.Duration{}
 		for _, l := range links {
 			if at, ok := times[probes[l].number]; ok {
-				took[l] = time.Duration(at - probes[l].sent)
+				durations[l] = time.Duration(at - probes[l].sent)
 			}
 		}
-		return took, err
+		return durations, err
 	}
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	var took map[node.Link]time.Duration
+	var durations map[node.Link]time.Duration
 	wait.Until(waiting, probeAgain, func() bool {
-		took, err = byPod(f, links, owner, arrived)
-		return err != nil || len(took) == len(probes)
+		durations, err = byPod(f, links, owner, arrived)
+		return err != nil || len(durations) == len(probes)
 	})
-	return took, err
+	return durations, err
 }

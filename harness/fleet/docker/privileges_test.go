@@ -70,17 +70,17 @@ func TestPrivileges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := planned(t, config, c.wanted...)
-			said := outputOf(t, f, node.Spec{
+			text := outputOf(t, f, node.Spec{
 				NonRoot: c.user != 0, Dir: containerData, DataDir: containerData,
 				Command: []string{"/bin/sh", "-c", "echo written >file; /bin/cat /data/file /proc/self/status /proc/mounts"},
 			})
-			require.Contains(t, said, "written\n")
-			require.Contains(t, said, fmt.Sprintf("Uid:\t%d\t%[1]d\t%[1]d", c.user))
-			require.Contains(t, said, "NoNewPrivs:\t1")
+			require.Contains(t, text, "written\n")
+			require.Contains(t, text, fmt.Sprintf("Uid:\t%d\t%[1]d\t%[1]d", c.user))
+			require.Contains(t, text, "NoNewPrivs:\t1")
 			for _, set := range []string{"Inh", "Prm", "Eff", "Amb"} {
-				require.Contains(t, said, "Cap"+set+":\t0000000000000000")
+				require.Contains(t, text, "Cap"+set+":\t0000000000000000")
 			}
-			require.Equal(t, c.wanted != nil, strings.Contains(said, " /data fuse"), said)
+			require.Equal(t, c.wanted != nil, strings.Contains(text, " /data fuse"), text)
 
 			made, err := f.engine.client.ContainerInspect(t.Context(), f.pods["n1"].id)
 			require.NoError(t, err)

@@ -136,10 +136,10 @@ func TestTheImageOfACheckoutRepeatsTheWarningsOfItsBuild(t *testing.T) {
 	require.NoError(t, os.WriteFile(path, []byte("a program"), 0o755))
 	require.NoError(t, os.WriteFile(path+".notes", []byte("a warning\n"), 0o644))
 
-	var said strings.Builder
+	var output strings.Builder
 	entry := target.Entry{Recipe: func(string) programs.Recipe { return recipe }}
-	image, err := newServer(e, provider.Config{Target: entry, Say: &said}, "").image(t.Context(), "")
+	image, err := newServer(e, provider.Config{Target: entry, Say: &output}, "").image(t.Context(), "")
 	require.NoError(t, err)
 	require.Equal(t, serverImage{ref: recipe.Ref()}, image)
-	require.Equal(t, "a warning\n", said.String())
+	require.Equal(t, "a warning\n", output.String())
 }

@@ -154,9 +154,9 @@ func delay(ctx context.Context, u *underTest) error {
 	}
 	within := func(low, high time.Duration) error {
 		return harnesstest.Eventually(ctx, patience, fmt.Sprintf("links take from %v to %v", low, high), func() bool {
-			took, err := timer.Delays(ctx, around())
-			return err == nil && len(took) == len(around()) && !slices.ContainsFunc(around(), func(l node.Link) bool {
-				return took[l] < low || took[l] > high
+			durations, err := timer.Delays(ctx, around())
+			return err == nil && len(durations) == len(around()) && !slices.ContainsFunc(around(), func(l node.Link) bool {
+				return durations[l] < low || durations[l] > high
 			})
 		})
 	}
@@ -166,13 +166,13 @@ func delay(ctx context.Context, u *underTest) error {
 	if err := shape(ctx, s, node.Impairment{Delay: by}, around()); err != nil {
 		return err
 	}
-	took, err := timer.Delays(ctx, around())
+	durations, err := timer.Delays(ctx, around())
 	if err != nil {
 		return err
 	}
 	for _, l := range around() {
-		if took[l] < by || took[l] > most {
-			return fmt.Errorf("%v should take %v, but took %v", l, by, took[l])
+		if durations[l] < by || durations[l] > most {
+			return fmt.Errorf("%v should take %v, but took %v", l, by, durations[l])
 		}
 	}
 	if err := shape(ctx, s, node.Impairment{}, around()); err != nil {

@@ -37,10 +37,10 @@ func TestCompanions(t *testing.T) {
 	require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{
 		links[0]: {Delay: 30 * time.Millisecond}, links[1]: {Delay: 60 * time.Millisecond},
 	}))
-	took, err := f.Delays(t.Context(), links)
+	durations, err := f.Delays(t.Context(), links)
 	require.NoError(t, err)
-	require.GreaterOrEqual(t, took[links[0]], 30*time.Millisecond)
-	require.GreaterOrEqual(t, took[links[1]], 60*time.Millisecond)
+	require.GreaterOrEqual(t, durations[links[0]], 30*time.Millisecond)
+	require.GreaterOrEqual(t, durations[links[1]], 60*time.Millisecond)
 
 	require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{links[0]: {Drop: true}, links[1]: {Drop: true}}))
 	require.NoError(t, f.Probe(t.Context(), links))

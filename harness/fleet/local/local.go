@@ -265,15 +265,15 @@ func (f *Fleet) Probe(ctx context.Context, links []node.Link) error {
 // Delays implements [node.LatencyMeter].
 func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]time.Duration, error) {
 	var mu sync.Mutex
-	took := make(map[node.Link]time.Duration, len(links))
+	durations := make(map[node.Link]time.Duration, len(links))
 	err := f.each(links, func(p *proxy, l node.Link) error {
 		return p.probe(ctx, l, func(d time.Duration) {
 			mu.Lock()
 			defer mu.Unlock()
-			took[l] = d
+			durations[l] = d
 		})
 	})
-	return took, err
+	return durations, err
 }
 
 // each calls do for the proxies of links, concurrently. A member sends only answers to a companion, and they travel

@@ -317,14 +317,14 @@ func TestRateLimitAndJitter(t *testing.T) {
 	require.Positive(t, seen[l].Queued, "pieces, which several lines may be in")
 
 	shape(node.Impairment{Jitter: 100 * time.Millisecond})
-	var took []time.Duration
+	var durations []time.Duration
 	for range 20 {
 		late, err := r.fleet.Delays(t.Context(), []node.Link{l})
 		require.NoError(t, err)
 		require.Contains(t, late, l)
-		took = append(took, late[l])
+		durations = append(durations, late[l])
 	}
-	require.Greater(t, slices.Max(took)-slices.Min(took), 20*time.Millisecond)
+	require.Greater(t, slices.Max(durations)-slices.Min(durations), 20*time.Millisecond)
 
 	shape(node.Impairment{Rate: 1})
 	long := strings.Repeat("y", 3600) // takes an hour at this rate

@@ -121,9 +121,9 @@ func TestNothingIsLeft(t *testing.T) {
 func TestTheVariableAloneIsNotTrusted(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), roleEnv+"=leap")
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	require.Error(t, err)
-	require.Contains(t, string(said), "is internal to sunder")
+	require.Contains(t, string(output), "is internal to sunder")
 	require.NoError(t, enclosed(), "this is inside")
 }
 

@@ -39,8 +39,8 @@ func TestEachRunRepeatsTheWarningsOfItsBuild(t *testing.T) {
 	recipe := programs.Recipe{Name: "kv", Checkout: &programs.Checkout{Dir: dir}}
 	entry := target.Entry{Recipe: func(string) programs.Recipe { return recipe }}
 	for range 2 {
-		var said strings.Builder
-		require.NoError(t, new(options).Prepare(t.Context(), provider.Config{Target: entry, Say: &said}))
-		require.Equal(t, 1, strings.Count(said.String(), "warning: kv has no failpoints"), said.String())
+		var output strings.Builder
+		require.NoError(t, new(options).Prepare(t.Context(), provider.Config{Target: entry, Say: &output}))
+		require.Equal(t, 1, strings.Count(output.String(), "warning: kv has no failpoints"), output.String())
 	}
 }

@@ -108,18 +108,18 @@ func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]ti
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	var mu sync.Mutex
-	took := make(map[node.Link]time.Duration, len(links))
+	durations := make(map[node.Link]time.Duration, len(links))
 	var numbers []uint64
 	for _, l := range links {
 		sent := time.Now()
 		number := f.probes.send(f.places[l.From], f.places[l.To], func(arrived time.Time) {
 			mu.Lock()
 			defer mu.Unlock()
-			if took == nil { // Delays has already returned
+			if durations == nil { // Delays has already returned
 				return
 			}
-			took[l] = arrived.Sub(sent)
-			if len(took) == len(links) {
+			durations[l] = arrived.Sub(sent)
+			if len(durations) == len(links) {
 				cancel()
 			}
 		})
@@ -129,7 +129,7 @@ func (f *Fleet) Delays(ctx context.Context, links []node.Link) (map[node.Link]ti
 	f.probes.forget(numbers)
 	mu.Lock()
 	defer mu.Unlock()
-	seen := took
-	took = nil
+	seen := durations
+	durations = nil
 	return seen, nil
 }

@@ -20,14 +20,14 @@ func TestDelaysAreMeasured(t *testing.T) {
 		require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{l: {Delay: by}}))
 		back := node.Link{From: "n2", To: "n1"}
 		for began := time.Now(); ; { // retry, since a busy machine delays some probes
-			took, err := f.Delays(t.Context(), []node.Link{l, back})
+			durations, err := f.Delays(t.Context(), []node.Link{l, back})
 			require.NoError(t, err)
-			require.Contains(t, took, l)
-			require.GreaterOrEqual(t, took[l], by)
-			if took[l] < by+by/5+10*time.Millisecond && took[back] < 10*time.Millisecond { // the reverse direction is unaffected
+			require.Contains(t, durations, l)
+			require.GreaterOrEqual(t, durations[l], by)
+			if durations[l] < by+by/5+10*time.Millisecond && durations[back] < 10*time.Millisecond { // the reverse direction is unaffected
 				break
 			}
-			require.Less(t, time.Since(began), 20*time.Second, "%v", took)
+			require.Less(t, time.Since(began), 20*time.Second, "%v", durations)
 		}
 	}
 	require.NoError(t, f.Shape(t.Context(), map[node.Link]node.Impairment{l: {Delay: time.Hour}}))

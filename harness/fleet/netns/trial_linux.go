@@ -123,14 +123,14 @@ func errorText(err error) string {
 func attempt(ctx context.Context, role string) *trial {
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
-	var said, complained strings.Builder
-	code, err := enter(ctx, role, nil, nil, &said, &complained)
+	var output, complained strings.Builder
+	code, err := enter(ctx, role, nil, nil, &output, &complained)
 	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return failed(stepClone, err)
 	}
 	var t *trial
-	if err := json.Unmarshal([]byte(said.String()), &t); err != nil {
-		return failed(stepClone, fmt.Errorf("exit code %d: %s%s", code, said.String(), complained.String()))
+	if err := json.Unmarshal([]byte(output.String()), &t); err != nil {
+		return failed(stepClone, fmt.Errorf("exit code %d: %s%s", code, output.String(), complained.String()))
 	}
 	return t
 }

@@ -94,9 +94,9 @@ func (f *fleet) tryAgent(ctx context.Context, local string) error {
 	}
 	script := "if " + foreign.Quote(f.programs[agentProgram]) + " agent stdio </dev/null 2>&1; then echo runs; fi"
 	return f.each(func(n *hostNode) error {
-		said, err := n.run(ctx, script, nil)
-		if err == nil && said != "runs" {
-			err = fmt.Errorf("%w: %s says %q", errUnsuited, n.name, said)
+		text, err := n.run(ctx, script, nil)
+		if err == nil && text != "runs" {
+			err = fmt.Errorf("%w: %s says %q", errUnsuited, n.name, text)
 		}
 		return err
 	})

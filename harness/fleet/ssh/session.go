@@ -94,15 +94,15 @@ type facts struct {
 
 // ask learns the facts of a node's host and, unless the file has it, its address.
 func (n *hostNode) ask(ctx context.Context) error {
-	said, err := n.run(ctx, `echo "$(uname -sm) $(id -u) $SSH_CONNECTION"`, nil)
+	text, err := n.run(ctx, `echo "$(uname -sm) $(id -u) $SSH_CONNECTION"`, nil)
 	if err != nil {
 		return err
 	}
 	var system, machine, user, from, port, to string
-	_, _ = fmt.Sscan(said, &system, &machine, &user, &from, &port, &to) // the checks below cover missing fields
+	_, _ = fmt.Sscan(text, &system, &machine, &user, &from, &port, &to) // the checks below cover missing fields
 	n.arch, n.root = map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[machine], user == "0"
 	if system != "Linux" || n.arch == "" {
-		return fmt.Errorf("%s must run Linux on amd64 or arm64, but says %.80q", n.name, said)
+		return fmt.Errorf("%s must run Linux on amd64 or arm64, but says %.80q", n.name, text)
 	}
 	n.controller, _ = netip.ParseAddr(from)
 	if !n.address.IsValid() {
@@ -132,8 +132,8 @@ func remoteName(local string) (string, error) {
 // install copies a program to a node's host, unless it is there. A copy that was cut short never gets the final name.
 // Its temporary name has the address, because hosts that share a directory may use the same process ID.
 func (n *hostNode) install(ctx context.Context, local, remote string) error {
-	said, err := n.run(ctx, "if test -x "+foreign.Quote(remote)+"; then echo there; else echo missing; fi", nil)
-	if err != nil || said == "there" {
+	text, err := n.run(ctx, "if test -x "+foreign.Quote(remote)+"; then echo there; else echo missing; fi", nil)
+	if err != nil || text == "there" {
 		return err
 	}
 	file, err := os.Open(local)

@@ -25,11 +25,11 @@ const UnknownValue = "\x00unknown"
 const Unrecorded int64 = -1 << 53
 
 // Is reports whether a key of a model matches one that a store returned.
-func (kv KV) Is(told KV) bool {
+func (kv KV) Is(reported KV) bool {
 	if kv.Value == UnknownValue {
-		kv.Value = told.Value
+		kv.Value = reported.Value
 	}
-	return kv == told.FilledFrom(kv)
+	return kv == reported.FilledFrom(kv)
 }
 
 // FilledFrom returns the key with its [Unrecorded] fields taken from a model.

@@ -46,10 +46,10 @@ func (s *Store) Apply(op Op) (Result, error) { return s.ApplyAs(op, Result{}) }
 
 // ApplyAs is like Apply for an operation with a recorded result. If a comparison depends on an [UnknownValue], that
 // result decides whether it held.
-func (s *Store) ApplyAs(op Op, told Result) (Result, error) {
+func (s *Store) ApplyAs(op Op, reported Result) (Result, error) {
 	next := s.Revision + 1
 	before := s.kvs
-	path, err := s.choose(op, told)
+	path, err := s.choose(op, reported)
 	if err != nil {
 		return Result{}, err
 	}
@@ -66,7 +66,7 @@ func (s *Store) ApplyAs(op Op, told Result) (Result, error) {
 }
 
 // choose evaluates the comparisons of an operation and its nested transactions, all against the state before it.
-func (s *Store) choose(op Op, told Result) (path []bool, err error) {
+func (s *Store) choose(op Op, reported Result) (path []bool, err error) {
 	if op.Txn == nil {
 		return nil, nil
 	}
@@ -82,15 +82,15 @@ func (s *Store) choose(op Op, told Result) (path []bool, err error) {
 		}
 	}
 	if holds && !known {
-		holds = told.Succeeded
+		holds = reported.Succeeded
 	}
 	path = append(path, holds)
 	for i, inner := range op.Txn.branch(holds) {
-		var said Result
-		if i < len(told.All) {
-			said = told.All[i]
+		var answer Result
+		if i < len(reported.All) {
+			answer = reported.All[i]
 		}
-		more, err := s.choose(inner, said)
+		more, err := s.choose(inner, answer)
 		if err != nil {
 			return nil, err
 		}

@@ -15,8 +15,8 @@ type clientGroup struct {
 	// first is the process slot of the first client. After the clients, there is one more slot for each node, which
 	// canaries and then the final calls use, and two more if it has waiters. slots counts them all.
 	first, clients, slots int
-	// standing is the workload if it has waiters, and otherwise nil.
-	standing workload.WaitCaller
+	// waitCaller is the workload if it has waiters, and otherwise nil.
+	waitCaller workload.WaitCaller
 	// nodes are those that the clients call: the client companions if there are any, or else the members.
 	nodes       []string
 	accompanied bool // the workload has companions
@@ -37,8 +37,8 @@ func newClientGroups(c Config) (groups []*clientGroup) {
 			g.nodes = names
 		}
 		g.slots = clients + len(c.Cluster.Nodes())
-		if standing, ok := g.Workload.(workload.WaitCaller); ok && c.Waiters {
-			g.standing = standing
+		if waitCaller, ok := g.Workload.(workload.WaitCaller); ok && c.Waiters {
+			g.waitCaller = waitCaller
 			g.slots += 2 * len(c.Cluster.Nodes())
 		}
 		groups = append(groups, g)

@@ -122,7 +122,7 @@ func (p *pacer) pace(l workload.Load) workload.Load {
 }
 
 // observe counts a call that has ended. It first spent some time dialing, which is not the cluster's latency.
-func (p *pacer) observe(answered bool, took, dialing time.Duration) {
+func (p *pacer) observe(answered bool, elapsed, dialing time.Duration) {
 	if p == nil {
 		return
 	}
@@ -132,8 +132,8 @@ func (p *pacer) observe(answered bool, took, dialing time.Duration) {
 	switch {
 	case answered:
 		p.window.answered++
-		p.window.waited += took
-	case took >= p.pool.OpTimeout*3/4: // a driver gives up a little early
+		p.window.waited += elapsed
+	case elapsed >= p.pool.OpTimeout*3/4: // a driver gives up a little early
 		p.window.timedOut++
 	}
 }

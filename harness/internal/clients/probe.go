@@ -18,8 +18,8 @@ import (
 const (
 	// probePoll is the interval at which a probe checks whether it is over.
 	probePoll = 5 * time.Millisecond
-	// probeDraws is how many calls a client generates in search of one kind.
-	probeDraws = 40
+	// probeAttempts is how many calls a client generates in search of one kind.
+	probeAttempts = 40
 	// probeMisses is how many clients must have failed to generate a kind before a probe does without it.
 	probeMisses = 2
 	// probeSlack is how long, beyond the timeout of an earlier call, a question waits for a client.
@@ -294,7 +294,7 @@ func (w *worker) callOfKind(f string) (workload.Call, bool) {
 	if caller, ok := w.group.Workload.(workload.ProbeCaller); ok {
 		return caller.ProbeCall(w.rand, turn, f), true
 	}
-	for range probeDraws {
+	for range probeAttempts {
 		call := w.group.Next(w.rand, turn)
 		if (f == "" || call.F == f) && !call.Lasting && call.Timeout == 0 {
 			return call, true

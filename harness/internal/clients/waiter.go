@@ -32,11 +32,11 @@ type waiter struct {
 	*worker
 	waker    *worker
 	workload workload.WaitCaller
-	current  atomic.Pointer[standingWait] // nil between waits
+	current  atomic.Pointer[lastingWait] // nil between waits
 }
 
-// A standingWait is a call that is open.
-type standingWait struct {
+// A lastingWait is a call that is open.
+type lastingWait struct {
 	wake   func() // changes its key without further delay
 	cancel func()
 	ended  <-chan struct{}
@@ -46,14 +46,14 @@ type standingWait struct {
 func newWaiters(pool *Pool) (waiters []*waiter) {
 	nodes := pool.nodeCount()
 	for _, g := range pool.groups {
-		if g.standing == nil {
+		if g.waitCaller == nil {
 			continue
 		}
 		for node := range nodes {
 			waiters = append(waiters, &waiter{
 				worker:   newWorker(pool, g, g.clients+nodes+node, node),
 				waker:    newWorker(pool, g, g.clients+2*nodes+node, node),
-				workload: g.standing,
+				workload: g.waitCaller,
 			})
 		}
 	}
@@ -69,7 +69,7 @@ func (w *waiter) work(loading, running context.Context) {
 		if !w.dial(loading) {
 			continue
 		}
-		call, ok := w.workload.StandingCall(w.client, w.rand, w.turn())
+		call, ok := w.workload.WaitingCall(w.client, w.rand, w.turn())
 		switch {
 		case !ok:
 			return
@@ -94,27 +94,27 @@ func (w *waiter) dial(ctx context.Context) bool {
 func (w *waiter) stand(loading, running context.Context, call workload.Call) {
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
-	standing, cancel := context.WithCancel(loading)
+	waiting, cancel := context.WithCancel(loading)
 	defer cancel()
 
 	spread := math.Pow(float64(longestStand)/float64(shortestStand), w.rand.Float64())
-	resting, wake := context.WithTimeout(standing, time.Duration(spread*float64(shortestStand)))
+	resting, wake := context.WithTimeout(waiting, time.Duration(spread*float64(shortestStand)))
 	defer wake()
 	w.pool.Guard.Spawn(&helpers, "a waker", func() {
 		<-resting.Done()
-		w.wake(standing, running, call)
+		w.wake(waiting, running, call)
 	})
 	w.pool.Guard.Spawn(&helpers, "a waiter's connection", func() {
-		for wait.Sleep(standing, control.PollInterval) {
+		for wait.Sleep(waiting, control.PollInterval) {
 			if w.cutOff() { // the connection may die without a sign, so its silence would prove nothing
 				cancel()
 			}
 		}
 	})
 
-	w.current.Store(&standingWait{wake: wake, cancel: cancel, ended: standing.Done()})
+	w.current.Store(&lastingWait{wake: wake, cancel: cancel, ended: waiting.Done()})
 	defer w.current.Store(nil)
-	w.attempt(standing, call)
+	w.attempt(waiting, call)
 }
 
 func (w *waiter) cutOff() bool {
@@ -124,9 +124,9 @@ func (w *waiter) cutOff() bool {
 
 // wake changes the key of a wait, and reads it at the waiter's member until that has the change or the wait has ended.
 // It writes at the leader, so that a member that is cut off receives the change when it catches up.
-func (w *waiter) wake(standing, running context.Context, waiting workload.Call) {
+func (w *waiter) wake(lasting, running context.Context, waiting workload.Call) {
 	w.waker.last = nil
-	for standing.Err() == nil {
+	for lasting.Err() == nil {
 		call, ok := w.workload.WakingCall(waiting, w.waker.turn())
 		if !ok {
 			return
@@ -141,7 +141,7 @@ func (w *waiter) wake(standing, running context.Context, waiting workload.Call) 
 		if w.waker.attemptUnlessPaused(running, call) && w.waker.last.Kind == history.OK {
 			pause = control.PollInterval // a wait that is woken in this time needs no read
 		}
-		wait.Sleep(standing, pause)
+		wait.Sleep(lasting, pause)
 	}
 }
 
@@ -159,7 +159,7 @@ func (w *worker) attemptUnlessPaused(ctx context.Context, call workload.Call) bo
 // WakeWaiters changes the keys of the waits at some healthy members. The function await returns when those waits have
 // ended. It ends one itself that stays silent for long enough to be a violation.
 func (p *Pool) WakeWaiters(members []string) (await func(context.Context)) {
-	var woken []*standingWait
+	var woken []*lastingWait
 	for _, w := range p.waiters {
 		if current := w.current.Load(); current != nil && slices.Contains(members, w.home) {
 			current.wake()

@@ -18,12 +18,12 @@ const n1, n2, n3 = 0, 1, 2
 type cluster struct {
 	*Digest
 	now      time.Time
-	recorded []history.Said[history.Message]
+	recorded []history.Observed[history.Message]
 	events   []string
 }
 
 func (c *cluster) Record(from string, m history.Message) {
-	c.recorded = append(c.recorded, history.Said[history.Message]{Node: from, What: m})
+	c.recorded = append(c.recorded, history.Observed[history.Message]{Node: from, What: m})
 }
 func (c *cluster) Lost(why string)          { c.events = append(c.events, "lost: "+why) }
 func (c *cluster) Whole(term uint64)        { c.events = append(c.events, fmt.Sprint("whole from ", term)) }

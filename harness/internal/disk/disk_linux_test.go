@@ -279,8 +279,8 @@ func TestMappedFiles(t *testing.T) {
 	_, dir := mount(t)
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), mapEnv+"="+filepath.Join(dir, "db"))
-	said, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(said))
+	output, err := cmd.CombinedOutput()
+	require.NoError(t, err, string(output))
 }
 
 // System calls fail as configured. Data from a failed sync is lost in a power failure, even if the next sync succeeds.

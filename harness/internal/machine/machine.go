@@ -50,7 +50,7 @@ func Watch(nodes []Process, stalled func(history.Stall)) (stop func() history.Ma
 			delay := time.Since(due)
 			late.add(delay)
 			if delay >= minStall {
-				stalled(history.Stall{Took: delay})
+				stalled(history.Stall{Elapsed: delay})
 			}
 			if time.Since(sampled) > usageInterval {
 				use.sample()

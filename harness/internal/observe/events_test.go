@@ -15,13 +15,13 @@ import (
 // Each trigger fires on its own event, and neither earlier nor on any other.
 func TestTriggersFire(t *testing.T) {
 	kill := fault.Fault{Family: "kill"}
-	halves := fault.Fault{Family: "partition", Shape: "halves"}
+	halves := fault.Fault{Family: "partition", Variant: "halves"}
 	tells := map[string]func(e *Events){
 		"leader-elected":           func(e *Events) { e.Elected() },
 		"write-acknowledged:put":   func(e *Events) { e.Wrote("put") },
 		"write-acknowledged:grant": func(e *Events) { e.Wrote("grant") },
-		"logged:vote":              func(e *Events) { e.logged(history.ToldVote) },
-		"logged:sends-snapshot":    func(e *Events) { e.logged(history.ToldSendsSnapshot) },
+		"logged:vote":              func(e *Events) { e.logged(history.StepVote) },
+		"logged:sends-snapshot":    func(e *Events) { e.logged(history.StepSendsSnapshot) },
 		"fault:kill":               func(e *Events) { e.Fault("one", kill, +1) },
 		"fault:two":                func(e *Events) { e.Fault("two", fault.Fault{Family: "pause"}, +1) },
 		"fault:partition:halves":   func(e *Events) { e.Fault("three", halves, +1) },

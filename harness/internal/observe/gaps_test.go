@@ -20,7 +20,7 @@ import (
 func recording(t *testing.T) (Recorder, *history.History) {
 	h := &history.History{}
 	log := history.NewLog(io.Discard, func() time.Duration { return 0 })
-	log.Tell(func(e history.Event) { require.NoError(t, h.Append(e)) })
+	log.Subscribe(func(e history.Event) { require.NoError(t, h.Append(e)) })
 	return Recorder{log}, h
 }
 

@@ -24,7 +24,7 @@ func TestTheStacksOfCallsThatTimeOutAreMarked(t *testing.T) {
 	type call struct {
 		node, f string
 		kind    history.Kind
-		took    time.Duration
+		elapsed time.Duration
 	}
 	timesOut := call{"n1", "compact", history.Info, time.Second}
 	for name, c := range map[string]struct {
@@ -44,7 +44,7 @@ func TestTheStacksOfCallsThatTimeOutAreMarked(t *testing.T) {
 			record.Note(history.FTest, Encode(history.Test{Version: 1, Nodes: node.Names(3), OpTimeout: time.Second}))
 			for _, call := range c.calls {
 				o.outage.see(history.Event{Kind: history.Invoke, F: call.f, Node: call.node})
-				o.outage.see(history.Event{At: call.took, Kind: call.kind, F: call.f, Node: call.node})
+				o.outage.see(history.Event{At: call.elapsed, Kind: call.kind, F: call.f, Node: call.node})
 			}
 
 			o.recordDump("n1", history.Hang{}, control.StackDump{Text: []byte(dump)}, node.Names(2), t.TempDir())

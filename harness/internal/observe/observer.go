@@ -75,7 +75,7 @@ func NewObserver(t target.Target, record Recorder, e *Events, guard *panics.Guar
 	o := &Observer{
 		target: t, record: record, events: e, guard: guard, outage: newOutage(), nodes: map[string]*observedNode{},
 	}
-	record.Log.Tell(o.outage.see)
+	record.Log.Subscribe(o.outage.see)
 	return o
 }
 
@@ -262,8 +262,8 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 		o.alarm(node, line)
 		o.outage.logged(node, secret.Mask(line))
 		if bug, ok := programs.Triggered(line); ok {
-			told := history.Told{What: history.ToldBugTriggered, Bug: foreign.Clip(bug, nodelog.MaxQuoted)}
-			o.record.Observed(node, history.FTold, Encode(told))
+			step := history.Step{What: history.StepBugTriggered, Bug: foreign.Clip(bug, nodelog.MaxQuoted)}
+			o.record.Observed(node, history.FStep, Encode(step))
 		}
 		if a, ok := o.target.(target.AliasParser); ok {
 			if alias, ok := a.Alias(line); ok {
@@ -281,8 +281,8 @@ func (o *Observer) Tap(node string, w io.Writer) io.Writer {
 			}
 		}
 		if teller, ok := o.target.(target.StepParser); ok {
-			if step, ok := teller.Tell(line); ok {
-				o.record.Observed(node, history.FTold, Encode(step))
+			if step, ok := teller.ParseStep(line); ok {
+				o.record.Observed(node, history.FStep, Encode(step))
 				o.events.logged(step.What)
 			}
 		}

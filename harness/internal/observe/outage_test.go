@@ -16,8 +16,8 @@ func TestWhichRunsEndInAHang(t *testing.T) {
 	note := func(f, node string, value any) []history.Event {
 		return []history.Event{{At: heal, Process: history.Controller, Kind: history.Note, F: f, Node: node, Value: Encode(value)}}
 	}
-	call := func(f, node string, kind history.Kind, took time.Duration) []history.Event {
-		return []history.Event{{At: heal, Kind: history.Invoke, F: f, Node: node}, {At: heal + took, Kind: kind, F: f, Node: node}}
+	call := func(f, node string, kind history.Kind, elapsed time.Duration) []history.Event {
+		return []history.Event{{At: heal, Kind: history.Invoke, F: f, Node: node}, {At: heal + elapsed, Kind: kind, F: f, Node: node}}
 	}
 	wrote, timedOut := call("write", "n1", history.OK, 1), call("read", "n2", history.Fail, timeout)
 	ranges := call("txn", "n2", history.OK, 1)

@@ -100,14 +100,14 @@ func (r *rotation) turn(ctx context.Context, name string, patience time.Duration
 		for {
 			err := attempt(ctx)
 			if err == nil {
-				l.Took = time.Since(began)
+				l.Elapsed = time.Since(began)
 				return true
 			}
 			if errors.Is(err, errNoVote) { // the server may have removed the member, and added it again
 				limit = patience + target.PromotionDelay(r.cluster.Target)
 			}
-			l.Took = time.Since(since)
-			if l.Took >= limit || !wait.Sleep(ctx, rotationPoll) {
+			l.Elapsed = time.Since(since)
+			if l.Elapsed >= limit || !wait.Sleep(ctx, rotationPoll) {
 				l.Why = err.Error()
 				return false
 			}

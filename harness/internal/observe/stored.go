@@ -133,8 +133,8 @@ func (d *diskReader) missed(why string, expected bool) {
 func (d *diskReader) read(ctx context.Context, optional bool) history.Stored {
 	began := time.Now()
 	stored, err := d.decode(ctx)
-	took := time.Since(began)
-	d.next = began.Add(readingShare * took)
+	elapsed := time.Since(began)
+	d.next = began.Add(readingShare * elapsed)
 	note := func(s history.Stored) { d.record.Observed(d.node, history.FStored, Encode(s)) }
 	switch {
 	case ctx.Err() != nil:

@@ -21,8 +21,9 @@ type directedDriver struct {
 	withdrawals sync.Map
 }
 
-// run carries out the director's moves until ctx ends, or until a [fault.Finisher] has finished. For any other director, it
-// calls mayEnd at once. It holds a fault that has just taken effect for a moment longer, unless the whole run ends.
+// run carries out the director's moves until ctx ends, or until a [fault.Finisher] has finished. For any other
+// director, it calls mayEnd at once. It holds a fault that has just taken effect for a moment longer, unless the whole
+// run ends.
 func (d *directedDriver) run(ctx, whole context.Context, mayEnd func()) {
 	s := d.stream
 	s.randomized = true
@@ -68,7 +69,7 @@ func (d *directedDriver) run(ctx, whole context.Context, mayEnd func()) {
 func (d *directedDriver) start(ctx context.Context, m fault.Move, v fault.View) {
 	s := d.stream
 	ending := s.faults.claim(func(id int) bool {
-		wasChanging := slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.ID == id && f.Changing })
+		wasChanging := slices.ContainsFunc(v.Active, func(f fault.Active) bool { return f.ID == id && f.Changing })
 		return slices.Contains(m.Heal, id) && !wasChanging
 	})
 	for _, id := range m.Heal {
@@ -119,7 +120,7 @@ func (d *directedDriver) wait(ctx context.Context, m fault.Move, seen observe.Ev
 func (d *directedDriver) view(seen observe.EventCounts) fault.View {
 	env, active := d.stream.env, d.stream.faults.active()
 	v := env.Observer.View(env.Cluster)
-	v.Can, v.Standing, v.Events = env.capabilities(), active, seen
+	v.Can, v.Active, v.Events = env.capabilities(), active, seen
 	v.Elapsed = time.Since(env.Ledger.Began)
 	v.Seed = env.Seed
 	v.Avoid = env.Avoid

@@ -105,7 +105,7 @@ func (d *InteractiveDriver) Heal(ids ...int) (healed []fault.Active, err error) 
 func (d *InteractiveDriver) View() (v fault.View, err error) {
 	err = d.use(func(ctx context.Context, s *faultStream) error {
 		v = s.env.view(ctx)
-		v.Elapsed, v.Standing = time.Since(s.env.Ledger.Began), s.faults.active()
+		v.Elapsed, v.Active = time.Since(s.env.Ledger.Began), s.faults.active()
 		return nil
 	})
 	return v, err

@@ -51,7 +51,7 @@ func (d periodicDriver) run(ctx, whole context.Context) {
 			return
 		}
 		view := s.env.view(ctx)
-		view.Standing = s.faults.active()
+		view.Active = s.faults.active()
 		fault := l.Nemesis.Next(s.rand, view)
 		if ctx.Err() != nil {
 			return

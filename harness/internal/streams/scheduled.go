@@ -61,7 +61,7 @@ func (d scheduledDriver) run(ctx, whole context.Context) {
 		if f == nil {
 			f = &fault.Fault{Family: planned.Pick.Name}
 		}
-		s.skip(planned.Lane, *f, missed)
+		s.skip(planned.Stream, *f, missed)
 		return
 	}
 
@@ -72,7 +72,7 @@ func (d scheduledDriver) run(ctx, whole context.Context) {
 		defer s.healRemaining()
 	}
 	before := s.env.Events.Snapshot()
-	s.inject(ctx, s.faults.open(planned.Lane, *f), d.kinds)
+	s.inject(ctx, s.faults.open(planned.Stream, *f), d.kinds)
 
 	held, cancel := context.WithTimeout(whole, time.Duration(planned.For))
 	defer cancel()

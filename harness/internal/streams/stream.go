@@ -55,7 +55,7 @@ func (s *faultStream) inject(ctx context.Context, f *activeFault, kinds fault.Ac
 	impact, err := kinds.Impact(f.Fault, slices.Concat(c.Nodes(), control.ExposedNames(c.Target, c.Companions)))
 	recordStart := sync.OnceFunc(func() {
 		s.env.Record.Fault(history.Invoke, name, history.FaultEvent{
-			ID: f.ID, Lane: f.stream, Fault: observe.Encode(f.Fault), Takes: &impact, Randomized: s.randomized,
+			ID: f.ID, Stream: f.stream, Fault: observe.Encode(f.Fault), DeclaredImpact: &impact, Randomized: s.randomized,
 			Orderly: new(orderly(kinds, f.Fault, impact)), Step: s.step,
 		}, nil)
 	})
@@ -137,7 +137,9 @@ func (s *faultStream) holdAtLeast(ctx context.Context, f *activeFault, d time.Du
 func (s *faultStream) skip(stream string, f fault.Fault, why string) {
 	record, id := s.env.Record, history.FaultEvent{ID: s.env.Ledger.newID()}
 	record.Fault(history.Invoke, f.Name(),
-		history.FaultEvent{ID: id.ID, Lane: stream, Fault: observe.Encode(f), Takes: &history.Impact{}, Step: s.step}, nil)
+		history.FaultEvent{
+			ID: id.ID, Stream: stream, Fault: observe.Encode(f), DeclaredImpact: &history.Impact{}, Step: s.step,
+		}, nil)
 	outcome := history.FaultEvent{ID: id.ID, Nothing: s.step > 0} // the other rounds decide whether that matters
 	record.Fault(history.Info, f.Name(), outcome, fmt.Errorf("it was never injected: %s", why))
 	record.Fault(history.Invoke, history.FHeal, id, nil)

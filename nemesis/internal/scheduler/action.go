@@ -117,7 +117,8 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 	case slowClock:
 		with, _ := json.Marshal(map[string]float64{"rate": slowRate}) // cannot fail
 		return &fault.Fault{
-			Family: "clock", Shape: "slow", Nodes: nodes, Deeds: []fault.Action{{Kind: "bend-clock", Nodes: nodes, With: with}},
+			Family: "clock", Variant: "slow", Nodes: nodes,
+			Deeds: []fault.Action{{Kind: "bend-clock", Nodes: nodes, With: with}},
 		}
 	case isolate:
 		return isolation(v, nodes[0])
@@ -131,7 +132,7 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 	case slowSyncs:
 		with, _ := json.Marshal(map[string]fault.Duration{"by": fault.Duration(timeouts(0.4, 0.5))}) // cannot fail
 		return &fault.Fault{
-			Family: "slow-disk", Shape: "slow", Nodes: nodes,
+			Family: "slow-disk", Variant: "slow", Nodes: nodes,
 			Deeds: []fault.Action{{Kind: "slow-syncs", Nodes: nodes, With: with}},
 		}
 	case handOver:
@@ -178,10 +179,10 @@ func (a action) fault(c Catalogue, r *rand.Rand, v fault.View, nodes []string) *
 		return delayLinks(nodes, links, timeouts(0.6, 0.9))
 	}
 	f := &fault.Fault{
-		Family: "partition", Shape: "one-way", Nodes: nodes, Deeds: []fault.Action{{Kind: "cut", Links: links}},
+		Family: "partition", Variant: "one-way", Nodes: nodes, Deeds: []fault.Action{{Kind: "cut", Links: links}},
 	}
 	if a == cutAway {
-		f.Shape = "halves"
+		f.Variant = "halves"
 	}
 	if c.supports(v, "hold") && r.IntN(3) == 0 { // the heal then delivers messages of earlier terms
 		f.Family, f.Deeds[0].Kind = "hold", "hold"

@@ -59,11 +59,11 @@ func (a *adaptive) Next(r *rand.Rand, v fault.View) fault.Move {
 
 // timing returns the timing of the target, or else the measured one, or nil.
 func (a *adaptive) timing(v fault.View) *history.Timing {
-	if v.Timing != nil || a.failover.took == 0 {
+	if v.Timing != nil || a.failover.elapsed == 0 {
 		return v.Timing
 	}
 	// A failover takes more than one election timeout. The upper bound leaves a short run enough faults.
-	return &history.Timing{Election: max(minElection, min(a.failover.took*2/3, (v.Elapsed+v.Left)/20))}
+	return &history.Timing{Election: max(minElection, min(a.failover.elapsed*2/3, (v.Elapsed+v.Left)/20))}
 }
 
 // minElection keeps faults long enough to be confirmed if a failover is almost immediate.

@@ -27,33 +27,33 @@ func (b *bystander) Next(_ *rand.Rand, v fault.View) fault.Move {
 
 // simulate lets an adaptive scheduler direct three nodes. When n2, the leader, is cut off, writes stop until n3 takes
 // over. It returns the inner scheduler's unit of time, and how long each fault lasted.
-func simulate(tells bool, failover, length time.Duration) (unit time.Duration, holds []time.Duration) {
+func simulate(knowsLeaders bool, failover, length time.Duration) (unit time.Duration, holds []time.Duration) {
 	inner := &bystander{}
 	a, r, v := &adaptive{Catalogue: builtIn(), inner: inner}, aRand(), ledByN1(3)
 	v.Adapt, v.Timing, v.Leaders, v.Events = true, nil, nil, map[fault.Trigger]uint64{}
 	v.Can = []capability.Name{capability.LinkCut, capability.NodePause}
-	if tells {
+	if knowsLeaders {
 		v.Can = append(v.Can, capability.Leader)
 	}
 	leader := "n2"
 	for v.Elapsed = time.Second; v.Elapsed < length; {
-		cut := len(v.Standing) > 0 && leader == "n2" && slices.Contains(v.Standing[0].Fault.Nodes, leader)
-		if cut && v.Elapsed-v.Standing[0].Since >= failover {
+		cut := len(v.Active) > 0 && leader == "n2" && slices.Contains(v.Active[0].Fault.Nodes, leader)
+		if cut && v.Elapsed-v.Active[0].Since >= failover {
 			leader, cut = "n3", false
 		}
 		if !cut {
 			v.Events[acknowledged]++
 		}
 		v.Left = length - v.Elapsed
-		if tells {
+		if knowsLeaders {
 			v.Leaders = []string{leader}
 		}
 		m := a.Next(r, v)
 		if len(m.Heal) > 0 {
-			holds, v.Standing = append(holds, v.Elapsed-v.Standing[0].Since), nil
+			holds, v.Active = append(holds, v.Elapsed-v.Active[0].Since), nil
 		}
 		if m.Start != nil {
-			v.Standing = []fault.Active{{ID: len(holds), Fault: *m.Start, Since: v.Elapsed}}
+			v.Active = []fault.Active{{ID: len(holds), Fault: *m.Start, Since: v.Elapsed}}
 		}
 		v.Elapsed += m.Wait
 	}
@@ -62,7 +62,7 @@ func simulate(tells bool, failover, length time.Duration) (unit time.Duration, h
 
 func TestFaultsScaleWithTheFailoverTime(t *testing.T) {
 	for name, c := range map[string]struct {
-		tells                  bool
+		knowsLeaders           bool
 		failover, length, want time.Duration
 	}{
 		"known leader":   {true, 3 * time.Second, 5 * time.Minute, 2 * time.Second},
@@ -72,7 +72,7 @@ func TestFaultsScaleWithTheFailoverTime(t *testing.T) {
 		"fixed leader":   {true, time.Hour, time.Minute, defaultElection},
 		"no outage":      {false, 0, time.Minute, defaultElection},
 	} {
-		unit, _ := simulate(c.tells, c.failover, c.length)
+		unit, _ := simulate(c.knowsLeaders, c.failover, c.length)
 		require.InEpsilon(t, c.want, unit, 0.05, name)
 	}
 }

@@ -10,15 +10,15 @@ import (
 )
 
 // split divides the active faults into those in the foreground and those in the background.
-func (p *play) split(standing []fault.Active) (foreground, background []fault.Active) {
+func (p *play) split(active []fault.Active) (foreground, background []fault.Active) {
 	if len(p.background) == 0 {
-		return standing, nil
+		return active, nil
 	}
 	var ids []int
 	for key := range p.background {
 		ids = append(ids, p.faults[key]...)
 	}
-	for _, f := range standing {
+	for _, f := range active {
 		if slices.Contains(ids, f.ID) {
 			background = append(background, f)
 		} else {
@@ -73,8 +73,8 @@ func release(a action, role string) step {
 	}
 }
 
-// surface brings all faults into the foreground, except those of some actions.
-func surface(except ...action) step {
+// foreground brings all faults into the foreground, except those of some actions.
+func foreground(except ...action) step {
 	return func(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
 		maps.DeleteFunc(p.background, func(key faultKey, _ bool) bool { return !slices.Contains(except, key.action) })
 		return fault.Move{}, true

@@ -11,7 +11,7 @@ import (
 // keepsQuorum reports whether clients still reach a quorum if f joins the active faults.
 func (c Catalogue) keepsQuorum(v fault.View, f *fault.Fault) bool {
 	impact := c.impact(f.Deeds...)
-	for _, other := range v.Standing {
+	for _, other := range v.Active {
 		impact = impact.And(c.impact(other.Fault.Deeds...))
 	}
 	return impact.Served(v.Nodes)
@@ -24,8 +24,8 @@ func (c Catalogue) onlyOperations(f *fault.Fault) bool {
 
 // redundant reports whether an active fault of the same family already hits the same nodes.
 func redundant(v fault.View, f *fault.Fault) bool {
-	return slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
-		return other.Fault.Aim != everyLink && other.Fault.Family == f.Family && slices.Equal(other.Fault.Nodes, f.Nodes)
+	return slices.ContainsFunc(v.Active, func(other fault.Active) bool {
+		return other.Fault.Selector != everyLink && other.Fault.Family == f.Family && slices.Equal(other.Fault.Nodes, f.Nodes)
 	})
 }
 
@@ -33,7 +33,7 @@ func redundant(v fault.View, f *fault.Fault) bool {
 // while it is killed or started, a delay cannot be measured while another one changes, and nothing can be observed on
 // the links of a node that is being unplugged.
 func (c Catalogue) races(v fault.View, f *fault.Fault) bool {
-	return slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
+	return slices.ContainsFunc(v.Active, func(other fault.Active) bool {
 		return other.Changing && c.anyPair(f, &other.Fault, func(a, b effect) bool {
 			return a.sharesNode(b) || a.delays && b.delays || a.unplugsLinkOf(b) || b.unplugsLinkOf(a)
 		})
@@ -43,7 +43,7 @@ func (c Catalogue) races(v fault.View, f *fault.Fault) bool {
 // pausesSlowDisk reports whether f would pause a node with a slow disk. A process that is blocked on its disk stops
 // only after the call returns.
 func (c Catalogue) pausesSlowDisk(v fault.View, f *fault.Fault) bool {
-	return slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
+	return slices.ContainsFunc(v.Active, func(other fault.Active) bool {
 		return c.anyPair(f, &other.Fault, func(a, b effect) bool { return a.pauses && b.slowsDisk && a.sharesNode(b) })
 	})
 }
@@ -88,14 +88,14 @@ func (c Catalogue) observable(v fault.View, f *fault.Fault) bool {
 		return e.delays && slices.ContainsFunc(open, func(l node.Link) bool { return jittery[l] }) ||
 			len(e.Links) > 0 && !selector.InUse(v, slices.DeleteFunc(open, func(l node.Link) bool { return stalled[l] }))
 	}
-	for _, other := range v.Standing {
+	for _, other := range v.Active {
 		apply(&other.Fault)
 	}
 	if slices.ContainsFunc(c.effects(f), masked) {
 		return false
 	}
 	apply(f)
-	return !slices.ContainsFunc(v.Standing, func(other fault.Active) bool {
+	return !slices.ContainsFunc(v.Active, func(other fault.Active) bool {
 		return other.Changing &&
 			slices.ContainsFunc(c.effects(&other.Fault), func(e effect) bool { return !e.cuts && !e.stalls && masked(e) })
 	})

@@ -50,7 +50,7 @@ func TestFaultConflicts(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			v := v
-			v.Standing = []fault.Active{c.there}
+			v.Active = []fault.Active{c.there}
 			require.Equal(t, c.races, builtIn().races(v, &c.f))
 			require.Equal(t, c.unseen, !builtIn().observable(v, &c.f))
 			require.Equal(t, c.hopeless, redundant(v, &c.f))
@@ -68,6 +68,6 @@ func TestQuorate(t *testing.T) {
 		Kind: "strand", Nodes: []string{"n2", "n3"}, With: []byte(`{"lost":"both"}`),
 	}}}
 	require.True(t, s.keepsQuorum(v, stranded))
-	v.Standing = []fault.Active{{Fault: *plainFault("kill", []string{"n1"})}}
+	v.Active = []fault.Active{{Fault: *plainFault("kill", []string{"n1"})}}
 	require.False(t, s.keepsQuorum(v, stranded))
 }

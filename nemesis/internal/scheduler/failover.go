@@ -12,7 +12,7 @@ import (
 // A failoverProbe measures the failover time by isolating the leader until another node leads. If the target does not
 // tell who leads, it isolates one node after another until writes stop, and measures until they resume.
 type failoverProbe struct {
-	took     time.Duration // 0 if no failover was seen
+	elapsed  time.Duration // 0 if no failover was seen
 	done     bool
 	deadline time.Duration
 	tried    int    // how many nodes were isolated
@@ -38,21 +38,21 @@ func (p *failoverProbe) next(c Catalogue, v fault.View) (m fault.Move, over bool
 	if p.deadline == 0 {
 		p.deadline = v.Elapsed + min(maxFailover, v.Left/5)
 	}
-	tells, wait := slices.Contains(v.Can, capability.Leader), fault.Move{Wait: probeInterval}
+	knowsLeaders, wait := slices.Contains(v.Can, capability.Leader), fault.Move{Wait: probeInterval}
 	switch {
-	case len(v.Standing) > 0:
-		if f := v.Standing[0]; f.Changing || p.node != "" && v.Elapsed < p.deadline && !p.serves(v, tells, f.Since) {
+	case len(v.Active) > 0:
+		if f := v.Active[0]; f.Changing || p.node != "" && v.Elapsed < p.deadline && !p.serves(v, knowsLeaders, f.Since) {
 			return wait, false
 		}
 		p.node = ""
 		return healEverything(v), false
-	case p.took > 0 || v.Elapsed >= p.deadline || p.tried == len(v.Nodes) || tells && p.tried > 0 ||
+	case p.elapsed > 0 || v.Elapsed >= p.deadline || p.tried == len(v.Nodes) || knowsLeaders && p.tried > 0 ||
 		len(v.Nodes) < minNodes || !c.supports(v, "partition"):
 		p.done = true
 		return m, true
-	case tells && len(v.Leaders) == 0:
+	case knowsLeaders && len(v.Leaders) == 0:
 		return wait, false
-	case tells:
+	case knowsLeaders:
 		p.node = v.Leaders[0]
 	default:
 		p.node = v.Nodes[p.tried]
@@ -63,20 +63,20 @@ func (p *failoverProbe) next(c Catalogue, v fault.View) (m fault.Move, over bool
 }
 
 // serves reports whether the cluster has got over the isolation that began at since, and notes how long that took.
-func (p *failoverProbe) serves(v fault.View, tells bool, since time.Duration) bool {
-	took := v.Elapsed - since
+func (p *failoverProbe) serves(v fault.View, knowsLeaders bool, since time.Duration) bool {
+	elapsed := v.Elapsed - since
 	switch {
-	case tells && len(selector.Without(v.Leaders, []string{p.node})) == 0:
+	case knowsLeaders && len(selector.Without(v.Leaders, []string{p.node})) == 0:
 		return false
-	case tells:
-		p.took = max(took, minElection)
+	case knowsLeaders:
+		p.elapsed = max(elapsed, minElection)
 	case !p.counted:
-		p.writes, p.counted = v.Events[acknowledged], took >= writeGrace
+		p.writes, p.counted = v.Events[acknowledged], elapsed >= writeGrace
 		return false
 	case v.Events[acknowledged] == p.writes:
 		return false
-	case took > 2*defaultElection: // a light load has shorter gaps between writes even without a failover
-		p.took = took
+	case elapsed > 2*defaultElection: // a light load has shorter gaps between writes even without a failover
+		p.elapsed = elapsed
 	}
 	return true
 }
@@ -84,7 +84,7 @@ func (p *failoverProbe) serves(v fault.View, tells bool, since time.Duration) bo
 // isolation returns the fault that cuts a node off from all other members.
 func isolation(v fault.View, node string) *fault.Fault {
 	nodes := []string{node}
-	return &fault.Fault{Family: "partition", Shape: "isolate", Nodes: nodes, Deeds: []fault.Action{
+	return &fault.Fault{Family: "partition", Variant: "isolate", Nodes: nodes, Deeds: []fault.Action{
 		{Kind: "cut", Links: selector.Between(nodes, selector.Without(selector.Servers(v), nodes))},
 	}}
 }

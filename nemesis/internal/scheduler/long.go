@@ -51,7 +51,7 @@ func (l *longFaults) begin(r *rand.Rand, v fault.View) bool {
 // next heals the other faults, waits for a write, and injects and heals the long fault. Then it returns true.
 func (l *longFaults) next(c Catalogue, r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	switch {
-	case !l.started && len(v.Standing) > 0:
+	case !l.started && len(v.Active) > 0:
 		l.writes = v.Events[acknowledged]
 		return healEverything(v), false
 	case !l.started && v.Events[acknowledged] == l.writes && v.Elapsed < l.began+longMargin:
@@ -62,8 +62,8 @@ func (l *longFaults) next(c Catalogue, r *rand.Rand, v fault.View) (m fault.Move
 			m.Wait, m.Rush = pollInterval, forwarder(v, m.Start.Nodes)
 			return m, false
 		}
-	case len(v.Standing) > 0:
-		if f := v.Standing[0]; f.Changing || v.Elapsed < f.Since+l.hold {
+	case len(v.Active) > 0:
+		if f := v.Active[0]; f.Changing || v.Elapsed < f.Since+l.hold {
 			return fault.Move{Wait: max(pollInterval, f.Since+l.hold-v.Elapsed)}, false
 		}
 		return healEverything(v), false

@@ -20,7 +20,7 @@ func keptLeader(c Catalogue, v fault.View) scenario {
 	return func(r *rand.Rand) (steps []step) {
 		all := candidates(c, v, onMishaps)
 		for _, m := range random.Shuffled(r, all)[:min(rounds, len(all))] {
-			steps = slices.Concat(steps, []step{awaitLeader}, m.scenario(r), []step{surface(), healAll, probe})
+			steps = slices.Concat(steps, []step{awaitLeader}, m.scenario(r), []step{foreground(), healAll, probe})
 		}
 		return steps
 	}
@@ -36,17 +36,17 @@ func interruptedFollower(r *rand.Rand) []step {
 // interrupt returns the steps that break off whatever the nodes of a role are doing with the leader.
 func interrupt(r *rand.Rand, role string) []step {
 	by := random.OneOf(r, crash, cutAway, suspend, oneError)
-	return []step{launch(by, role), sleep(r, 0.5, 3), surface(), heal(by, role)}
+	return []step{launch(by, role), sleep(r, 0.5, 3), foreground(), heal(by, role)}
 }
 
 // interruptedSnapshot makes a follower need a snapshot. In most plays, its first transfer fails halfway (Raft §7).
 func interruptedSnapshot(r *rand.Rand) []step {
 	steps := trim(follower)(r)
 	if r.IntN(4) == 0 {
-		return append(steps, heal(cutAway, follower), surface())
+		return append(steps, heal(cutAway, follower), foreground())
 	}
 	return slices.Concat(steps, maybe(r, begin(slowIn, follower)),
-		[]step{heal(cutAway, follower), awaitLogged(history.ToldSendsSnapshot, follower)}, interrupt(r, follower))
+		[]step{heal(cutAway, follower), awaitLogged(history.StepSendsSnapshot, follower)}, interrupt(r, follower))
 }
 
 // maintenance requests a few operations of the leader or a follower, at times while a follower is stalled.
@@ -73,9 +73,9 @@ func stalledCommits(r *rand.Rand) []step { return []step{begin(holdOne, leader),
 func interruptedReplacement(r *rand.Rand) []step {
 	steps := []step{launch(replace, follower), awaitSettled(follower, longestJoin)}
 	if r.IntN(2) == 0 {
-		return append(steps, surface())
+		return append(steps, foreground())
 	}
 	away := random.OneOf(r, cutAway, deafen, mute)
 	return append(steps,
-		begin(away, follower), release(replace, follower), sleep(r, 3, 10), heal(away, follower), surface())
+		begin(away, follower), release(replace, follower), sleep(r, 3, 10), heal(away, follower), foreground())
 }

@@ -94,11 +94,11 @@ func TestARunWithMishapsKeepsItsLeader(t *testing.T) {
 		for id := 0; v.Elapsed < faultTime; id++ {
 			v.Left = faultTime - v.Elapsed
 			m := s.Next(r, v)
-			v.Standing = afterHealing(v, m.Heal).Standing
+			v.Active = afterHealing(v, m.Heal).Active
 			if m.Start != nil {
 				faults++
 				require.False(t, threatens(s.withExplicit(), *m.Start, v.Nodes), "%+v", m.Start)
-				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
+				v.Active = append(v.Active, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
 			}
 			v.Elapsed += m.Wait
 		}

@@ -105,7 +105,7 @@ var operations = withImpairedPeers([]operation{
 	},
 	{
 		name: returnName, topic: leadership, family: "move-leader", peers: true, onlySecond: true,
-		cause: fixed(transfer(peer), awaitHandOver, recast, transfer(subject), awaitHandOver),
+		cause: fixed(transfer(peer), awaitHandOver, reassignLeader, transfer(subject), awaitHandOver),
 	},
 	{
 		name: "election", topic: leadership, family: "partition", peers: true,
@@ -233,7 +233,7 @@ func catchUp(role string) scenario {
 // longestInstall is how long a step waits for a snapshot.
 const longestInstall = 3 * time.Second
 
-var snapshotInstalled = fault.Trigger{Event: fault.Logged, What: history.ToldInstalledSnapshot}
+var snapshotInstalled = fault.Trigger{Event: fault.Logged, What: history.StepInstalledSnapshot}
 
 // awaitInstalled waits until some node has installed a snapshot. It gives up early, because a node that is held may be
 // unable to install it.
@@ -283,8 +283,9 @@ func awaitSuccessor(timeouts float64) step {
 // awaitHandOver waits for the result of a transfer, which a leader gives up after one election timeout.
 var awaitHandOver = awaitSuccessor(2)
 
-// recast gives the role of leader to the node that has it now. The peer stays, unless it leads or is unavailable.
-func recast(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+// reassignLeader gives the role of leader to the node that has it now. The peer stays, unless it leads or is
+// unavailable.
+func reassignLeader(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 	if len(v.Leaders) > 0 {
 		p.roles[leader] = v.Leaders[:1]
 	}

@@ -52,7 +52,7 @@ func (o *overlaps) plan(r *rand.Rand) overlap {
 func (l overlap) last() operation { return l.then[len(l.then)-1] }
 
 func (l overlap) steps(r *rand.Rand) []step {
-	steps := []step{chooseSubject(l.role()), recast}
+	steps := []step{chooseSubject(l.role()), reassignLeader}
 	if l.first.prepare != nil {
 		steps = append(steps, l.first.prepare(r)...)
 	}
@@ -64,7 +64,7 @@ func (l overlap) steps(r *rand.Rand) []step {
 		steps = append(steps, untilCaught(s))
 	}
 	// The faults in the foreground are healed first, because those in the background may need a quorum.
-	steps = append(steps, ifCaught(l.meanwhile(r)), release(holdInside, subject), healAll, surface(idle), awaitEffect,
+	steps = append(steps, ifCaught(l.meanwhile(r)), release(holdInside, subject), healAll, foreground(idle), awaitEffect,
 		healAll, awaitUp(all))
 	return append(steps, l.aftermath(r)...)
 }
@@ -111,7 +111,7 @@ func (l overlap) meanwhile(r *rand.Rand) (steps []step) {
 		steps = append(steps, launch(idle, all))
 	}
 	for i, op := range l.then {
-		own := []step{recast}
+		own := []step{reassignLeader}
 		if op.prepare != nil {
 			own = append(own, op.prepare(r)...)
 		}
@@ -148,12 +148,12 @@ func (l overlap) aftermath(r *rand.Rand) []step {
 	if onDisk {
 		// A probe writes, so here it follows the restart. Watches read the history before any write can change it.
 		return append(restart, begin(onlyWatches, all), awaitEffect, release(idle, all), awaitFewCalls, awaitFewCalls,
-			surface())
+			foreground())
 	}
 	if restart == nil { // every play ends with a probe
-		return []step{surface()}
+		return []step{foreground()}
 	}
-	return append([]step{surface(), healAll, probe}, restart...)
+	return append([]step{foreground(), healAll, probe}, restart...)
 }
 
 // chooseSubject chooses a node of a role or, without one, the leader or more often a follower.
@@ -173,7 +173,7 @@ const raftPackage = "raft"
 // hold sets the trap. Its fault stays in the background, and takes effect when it has caught a goroutine.
 func (l overlap) hold(r *rand.Rand) step {
 	settings := trap.FreezeSettings{
-		Goroutines: 1, Draw: uint64(r.Uint32()), During: l.first.name, Inside: l.words, Fail: l.last().name == failName,
+		Goroutines: 1, Seed: uint64(r.Uint32()), During: l.first.name, Inside: l.words, Fail: l.last().name == failName,
 	}
 	if l.outside {
 		settings.Outside = raftPackage
@@ -193,7 +193,7 @@ func (l overlap) hold(r *rand.Rand) step {
 		key, nodes := faultKey{holdInside, subject}, p.roles[subject]
 		p.starting, p.background[key] = &key, true
 		return fault.Move{Start: &fault.Fault{
-			Family: "freeze", Shape: trap.WithoutPeerState(l.first.name), Aim: subject, Nodes: nodes,
+			Family: "freeze", Variant: trap.WithoutPeerState(l.first.name), Selector: subject, Nodes: nodes,
 			Deeds: []fault.Action{{Kind: trap.FreezeAction, Nodes: nodes, With: with}},
 		}}, true
 	}

@@ -52,11 +52,11 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 	for p, id := newPlay(c, r, s), 0; ; {
 		m, over := p.next(r, v)
 		if over {
-			require.Empty(t, v.Standing, "all is healed")
+			require.Empty(t, v.Active, "all is healed")
 			return e
 		}
 		require.Less(t, v.Elapsed, 100*max(time.Second, electionTimeout(v)), "it ends")
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			if isTrap(f) && !f.Changing && slices.Contains(v.Up, e.subject) && e.Outside == "" {
 				require.Less(t, v.Elapsed, f.Since+trap.LongestHold)
 			}
@@ -65,25 +65,25 @@ func enact(t *testing.T, s scenario, seed uint64, v fault.View, catches bool) (e
 				e.resumed = e.resumed || isTrap(f) && !f.Unconfirmed && slices.Contains(v.Up, e.subject)
 			}
 		}
-		v.Standing = afterHealing(v, m.Heal).Standing
-		held := slices.IndexFunc(v.Standing, isTrap)
+		v.Active = afterHealing(v, m.Heal).Active
+		held := slices.IndexFunc(v.Active, isTrap)
 		if f := m.Start; f != nil {
 			require.NoError(t, c.Actions.Check(*f, v.Nodes))
 			if f.Family == "freeze" {
 				require.NoError(t, json.Unmarshal(f.Deeds[0].With, &e))
 				e.subject = f.Nodes[0]
 			}
-			if held >= 0 && !v.Standing[held].Changing {
+			if held >= 0 && !v.Active[held].Changing {
 				e.held = append(e.held, f.Deeds...)
 			}
 			blocks := f.Family == "freeze" || held >= 0 && c.onlyOperations(f) && f.Nodes[0] == e.subject
-			v.Standing, id = append(v.Standing, fault.Active{ID: id, Fault: *f, Since: v.Elapsed, Changing: blocks}), id+1
+			v.Active, id = append(v.Active, fault.Active{ID: id, Fault: *f, Since: v.Elapsed, Changing: blocks}), id+1
 		}
 		v.Elapsed += min(m.Wait, 50*time.Millisecond)
 		v.Up, v.Statuses = v.Nodes, map[string]history.Status{}
-		for i, f := range v.Standing {
-			if f.Changing && (isTrap(f) && v.Elapsed > f.Since+100*time.Millisecond || !slices.ContainsFunc(v.Standing, isTrap)) {
-				v.Standing[i].Changing, v.Standing[i].Unconfirmed = false, isTrap(f) && !catches
+		for i, f := range v.Active {
+			if f.Changing && (isTrap(f) && v.Elapsed > f.Since+100*time.Millisecond || !slices.ContainsFunc(v.Active, isTrap)) {
+				v.Active[i].Changing, v.Active[i].Unconfirmed = false, isTrap(f) && !catches
 			}
 			v.Up = selector.Without(v.Up, c.impact(f.Fault.Deeds...).Down)
 		}
@@ -259,7 +259,7 @@ func TestAStuckClusterIsLeftAlone(t *testing.T) {
 		stuck  bool
 	}{{0, 0, false}, {0, 1, false}, {1, 1, false}, {1, 1, false}, {0, 1, false}, {0, 1, true}, {0, 1, true}, {0, 2, false}} {
 		v.Elapsed += patience * electionTimeout(v)
-		v.Standing, v.Events = make([]fault.Active, step.faults), map[fault.Trigger]uint64{acknowledged: step.writes}
+		v.Active, v.Events = make([]fault.Active, step.faults), map[fault.Trigger]uint64{acknowledged: step.writes}
 		require.Equal(t, step.stuck, s.stuck(v), "step %d", i)
 	}
 }

@@ -92,5 +92,5 @@ func failedHandOvers(r *rand.Rand) []step {
 	for range 1 + r.IntN(3) {
 		steps = append(steps, transfer(follower), awaitLaunched(handOver, leader), sleep(r, 0.1, 1))
 	}
-	return append(steps, healAll, surface())
+	return append(steps, healAll, foreground())
 }

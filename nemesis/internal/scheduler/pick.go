@@ -46,7 +46,7 @@ func (s *swarm) pick(r *rand.Rand, v fault.View, over []int) *fault.Fault {
 
 // afterHealing returns the view without the faults whose IDs are in over.
 func afterHealing(v fault.View, over []int) fault.View {
-	v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool {
+	v.Active = slices.DeleteFunc(slices.Clone(v.Active), func(f fault.Active) bool {
 		return slices.Contains(over, f.ID)
 	})
 	return v
@@ -96,8 +96,8 @@ const victim = "victim"
 // victimOf returns the first node that an active fault hits, or "".
 func victimOf(v fault.View) string {
 	for _, n := range v.Nodes {
-		if slices.ContainsFunc(v.Standing, func(f fault.Active) bool {
-			return f.Fault.Aim != everyLink && slices.Contains(f.Fault.Nodes, n)
+		if slices.ContainsFunc(v.Active, func(f fault.Active) bool {
+			return f.Fault.Selector != everyLink && slices.Contains(f.Fault.Nodes, n)
 		}) {
 			return n
 		}
@@ -121,7 +121,7 @@ func (s *swarm) make(r *rand.Rand, v fault.View, name, sel string) *fault.Fault 
 		fault = family.New("", spec).Next(r, v)
 	}
 	if fault != nil && selector.Named(spec) != nil {
-		fault.Aim = sel
+		fault.Selector = sel
 	}
 	return fault
 }
@@ -164,7 +164,7 @@ func slowAll(v fault.View, by time.Duration) *fault.Fault {
 		return nil
 	}
 	f := delayLinks(v.Nodes, links, by)
-	f.Aim = everyLink
+	f.Selector = everyLink
 	return f
 }
 

@@ -20,7 +20,7 @@ func probe(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 	if changing(v) {
 		return fault.Move{Wait: pollInterval}, false
 	}
-	return fault.Move{Probe: p.survivors(v, slices.Concat(v.Standing, p.hidden))}, true
+	return fault.Move{Probe: p.survivors(v, slices.Concat(v.Active, p.hidden))}, true
 }
 
 // survivors returns the members that must serve during some faults, or nil.
@@ -45,7 +45,7 @@ const cutShortOneIn = 3
 func cutShort(s scenario) scenario {
 	return func(r *rand.Rand) []step {
 		steps := s(r)
-		return append(steps[:r.IntN(len(steps)+1)], surface(), keepMinority(true))
+		return append(steps[:r.IntN(len(steps)+1)], foreground(), keepMinority(true))
 	}
 }
 
@@ -66,7 +66,7 @@ func keepMinority(grow bool) step {
 			p.roles[minority] = leadersFirst(r, v, survivors)[:1+r.IntN(room)]
 			steps = []step{begin(random.OneOf(r, kill, cutAway), minority), awaitEffect}
 		}
-		p.steps = slices.Insert(p.steps, 1, append(steps, healAllBut(v.Standing, kept), healUnconfirmed, probe)...)
+		p.steps = slices.Insert(p.steps, 1, append(steps, healAllBut(v.Active, kept), healUnconfirmed, probe)...)
 		return fault.Move{}, true
 	}
 }
@@ -74,7 +74,7 @@ func keepMinority(grow bool) step {
 // keepable returns a random set of the active faults that leaves a healthy majority. It tries pairs too, because two
 // one-way cuts may cut a node off together.
 func (p *play) keepable(r *rand.Rand, v fault.View) (kept []fault.Active) {
-	rest := random.Shuffled(r, v.Standing)
+	rest := random.Shuffled(r, v.Active)
 	for len(rest) > 0 {
 		with := append(slices.Clip(kept), rest[0])
 		rest = rest[1:]
@@ -116,7 +116,7 @@ var healUnconfirmed = healWhere(func(f fault.Active) bool { return f.Unconfirmed
 // healWhere is like healAll, for the faults that match.
 func healWhere(matches func(fault.Active) bool) step {
 	return func(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
-		v.Standing = slices.DeleteFunc(slices.Clone(v.Standing), func(f fault.Active) bool { return !matches(f) })
+		v.Active = slices.DeleteFunc(slices.Clone(v.Active), func(f fault.Active) bool { return !matches(f) })
 		return healAll(p, r, v)
 	}
 }

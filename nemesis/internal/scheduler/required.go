@@ -89,7 +89,7 @@ func (q *requiredFailovers) attempt(v fault.View) scenario {
 	}
 	return func(r *rand.Rand) []step {
 		steps := []step{
-			awaitAgreement, awaitLeader, castPivot, begin(isolate, follower), awaitEffect, q.settle,
+			awaitAgreement, awaitLeader, chooseNextLeader, begin(isolate, follower), awaitEffect, q.settle,
 			rush(leader), awaitWrite, awaitReads,
 		}
 		if v.Adapt && trimsLog(v) {
@@ -115,7 +115,7 @@ func (q *requiredFailovers) powerFailure(*rand.Rand) []step {
 
 // settle abandons the attempt if its fault had no effect.
 func (q *requiredFailovers) settle(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	q.settled = len(v.Standing) > 0 && !v.Standing[0].Unconfirmed
+	q.settled = len(v.Active) > 0 && !v.Active[0].Unconfirmed
 	if !q.settled {
 		p.abandon(v)
 	}
@@ -133,11 +133,11 @@ func (q *requiredFailovers) failover(r *rand.Rand) []step {
 }
 
 // finish ends an attempt. A spoilt one is repeated, unless such attempts have already taken half of the run.
-func (q *requiredFailovers) finish(v fault.View, took time.Duration) {
+func (q *requiredFailovers) finish(v fault.View, elapsed time.Duration) {
 	if q.settled {
 		return
 	}
-	q.spent += took
+	q.spent += elapsed
 	if q.spent < (v.Elapsed+v.Left)/2 {
 		q.pending = append(q.pending, q.current)
 	}
@@ -145,7 +145,7 @@ func (q *requiredFailovers) finish(v fault.View, took time.Duration) {
 
 // awaitSuccessor waits until another member leads. It abandons the attempt if the fault had no effect, or on timeout.
 func (q *requiredFailovers) awaitSuccessor(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	if len(v.Standing) == 0 || v.Standing[0].Unconfirmed {
+	if len(v.Active) == 0 || v.Active[0].Unconfirmed {
 		p.abandon(v)
 		return fault.Move{}, true
 	}

@@ -48,7 +48,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 	var rushed string
 	for id := 0; v.Elapsed < 28*time.Second; id++ {
 		var impact history.Impact
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			if !f.Unconfirmed {
 				impact = impact.And(w.swarm.impact(f.Fault.Deeds...))
 			}
@@ -75,7 +75,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 		v.Left = 28*time.Second - v.Elapsed
 
 		m := w.Next(r, v)
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			if required[f.ID] != "" && slices.Contains(m.Heal, f.ID) && !f.Unconfirmed &&
 				(c.leaderless || f.Fault.Nodes[0] != lead || f.Fault.Family == "replace" || f.Fault.Family == "power") {
 				require.NotContains(t, completed, required[f.ID], "once is enough")
@@ -89,7 +89,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 		if m.Start != nil {
 			f := fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed}
 			if w.playing != nil && w.candidate == nil {
-				require.Empty(t, v.Standing)
+				require.Empty(t, v.Active)
 				required[id] = f.Fault.Family
 				switch w.required.current.role {
 				case follower:
@@ -102,7 +102,7 @@ func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration
 				}
 				f.Unconfirmed = len(required) <= c.unconfirmed
 			}
-			v.Standing = append(v.Standing, f)
+			v.Active = append(v.Active, f)
 		}
 		v.Elapsed += min(m.Wait, 100*time.Millisecond)
 	}

@@ -16,7 +16,7 @@ import (
 // installedSnapshot keeps a running follower away until it needs a snapshot, which replaces a state that is not empty
 // (Raft §7).
 func installedSnapshot(r *rand.Rand) []step {
-	return append([]step{castPivot, begin(cutAway, follower), awaitEffect}, leadFromSnapshot(r, cutAway)...)
+	return append([]step{chooseNextLeader, begin(cutAway, follower), awaitEffect}, leadFromSnapshot(r, cutAway)...)
 }
 
 // leadFromSnapshot is the part of that scenario after the cut.
@@ -27,13 +27,13 @@ func leadFromSnapshot(r *rand.Rand, away action) []step {
 // reloadedSnapshot restarts a follower from its own snapshot, which it has taken under load.
 func reloadedSnapshot(*rand.Rand) []step {
 	return slices.Concat(
-		[]step{castPivot}, once(begin(checkpoint, follower), checkpoint, follower), restart(follower),
+		[]step{chooseNextLeader}, once(begin(checkpoint, follower), checkpoint, follower), restart(follower),
 		[]step{awaitWrite, lead},
 	)
 }
 
-// castPivot gives the role follower to a node that [lead] can make the leader without a transfer.
-func castPivot(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
+// chooseNextLeader gives the role follower to a node that [lead] can make the leader without a transfer.
+func chooseNextLeader(p *play, _ *rand.Rand, _ fault.View) (fault.Move, bool) {
 	if len(p.roles[pivot]) > 0 {
 		p.roles[follower] = p.roles[pivot][:1]
 	}
@@ -47,7 +47,7 @@ func lead(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
 		begin(cutAway, leadersSide), heal(cutAway, laggards), awaitElection,
 	}
 	if p.supports(v, "move-leader") {
-		steps = []step{recast, transfer(follower), awaitHandOver, surface()}
+		steps = []step{reassignLeader, transfer(follower), awaitHandOver, foreground()}
 	}
 	p.steps = slices.Insert(p.steps, 1, append(steps, awaitWrite, awaitReads)...)
 	return fault.Move{}, true

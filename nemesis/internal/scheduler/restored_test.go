@@ -53,10 +53,10 @@ func TestASearchOfATargetFileMeasuresItsFailoverFirst(t *testing.T) {
 		return s.Next(r, v)
 	}
 
-	v.Standing = []fault.Active{{Fault: *at(8 * time.Second).Start, Since: 8 * time.Second}}
+	v.Active = []fault.Active{{Fault: *at(8 * time.Second).Start, Since: 8 * time.Second}}
 	v.Leaders = []string{"n2"}
 	require.NotEmpty(t, at(9*time.Second).Heal)
-	v.Standing = nil
+	v.Active = nil
 	at(9 * time.Second)
 	at(10 * time.Second)
 	require.True(t, slices.ContainsFunc(s.chosen.inner.(*watch).candidates, func(c candidate) bool { return c.is(whole) }))

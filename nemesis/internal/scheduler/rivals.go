@@ -104,7 +104,7 @@ func awaitVotes(r *rand.Rand) step {
 		case !tapped(v):
 			event.Event = fault.LeaderElected
 		case moment == fault.Logged:
-			event.What = history.ToldCandidate
+			event.What = history.StepCandidate
 		}
 		m, done := p.awaitCount(v, event, patience)
 		if !done {

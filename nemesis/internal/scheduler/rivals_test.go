@@ -20,7 +20,7 @@ func TestALeaderIsKeptInOfficeWithAMinorityOfAnySize(t *testing.T) {
 		for seed := range uint64(40) {
 			faults := perform(t, s, seed, ledByN1(7), true)
 			require.Len(t, faults, 2, name)
-			cut := faults[slices.IndexFunc(faults, func(f fault.Fault) bool { return f.Shape == "halves" })]
+			cut := faults[slices.IndexFunc(faults, func(f fault.Fault) bool { return f.Variant == "halves" })]
 			require.Equal(t, "n1", cut.Nodes[0], name)
 			require.Len(t, cut.Deeds[0].Links, 2*len(cut.Nodes)*(7-len(cut.Nodes)), "the minority stays connected")
 			sizes[len(cut.Nodes)] = true
@@ -50,12 +50,12 @@ func timesOfTwoFaults(s scenario, avoid ...string) (began []time.Duration, heale
 		for _, id := range m.Heal {
 			healed[id] = v.Elapsed
 		}
-		v.Standing = afterHealing(v, m.Heal).Standing
+		v.Active = afterHealing(v, m.Heal).Active
 		if m.Start != nil {
-			v.Standing = append(v.Standing, fault.Active{ID: len(began), Fault: *m.Start, Since: v.Elapsed})
+			v.Active = append(v.Active, fault.Active{ID: len(began), Fault: *m.Start, Since: v.Elapsed})
 			began = append(began, v.Elapsed)
 		}
-		if len(v.Standing) == 2 {
+		if len(v.Active) == 2 {
 			v.Leaders = []string{"n2"}
 		}
 		v.Elapsed += m.Wait

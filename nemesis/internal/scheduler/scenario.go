@@ -106,7 +106,7 @@ func lateFollowers(r *rand.Rand) []step {
 func catchingUp(r *rand.Rand) []step {
 	away, hit := random.OneOf(r, cutAway, crash, suspend), random.OneOf(r, follower, leader)
 	return slices.Concat([]step{begin(away, follower), awaitWrite, wait(r, 1, 6)}, maybe(r, begin(slowDown, everyLink)),
-		[]step{heal(away, follower), awaitLogged(history.ToldSendsSnapshot, follower)},
+		[]step{heal(away, follower), awaitLogged(history.StepSendsSnapshot, follower)},
 		maybe(r, begin(crash, hit), heal(crash, hit)), []step{wait(r, 1, 3)})
 }
 
@@ -114,8 +114,8 @@ func catchingUp(r *rand.Rand) []step {
 // restart, they install the snapshot under their clients' open watches and sessions (Raft §7).
 func snapshotWhileServing(r *rand.Rand) []step {
 	return []step{
-		begin(cutAway, laggards), fillSegment(laggards), awaitBehind(laggards), heal(cutAway, laggards), surface(),
-		awaitLogged(history.ToldSendsSnapshot, laggards), wait(r, 2, 4),
+		begin(cutAway, laggards), fillSegment(laggards), awaitBehind(laggards), heal(cutAway, laggards), foreground(),
+		awaitLogged(history.StepSendsSnapshot, laggards), wait(r, 2, 4),
 	}
 }
 

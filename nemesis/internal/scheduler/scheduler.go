@@ -108,7 +108,7 @@ func (c Catalogue) effects(f *fault.Fault) (effects []effect) {
 func (c Catalogue) impact(actions ...fault.Action) (all history.Impact) {
 	for _, d := range actions {
 		if kind, ok := c.Actions[d.Kind]; ok {
-			if impact, err := kind.Takes(d); err == nil {
+			if impact, err := kind.Impact(d); err == nil {
 				all = all.And(impact)
 			}
 		}

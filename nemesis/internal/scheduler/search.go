@@ -107,10 +107,10 @@ func giveHeadStart(v fault.View, scenarios []candidate) {
 // stuck reports whether a cluster without faults has stopped accepting writes. It is then left alone, if need be until
 // the check of its recovery, because the next election or restart would cure most hangs and hide their bug.
 func (s *search) stuck(v fault.View) bool {
-	if s.faulty || len(v.Standing) > 0 || v.Events[acknowledged] != s.writes {
+	if s.faulty || len(v.Active) > 0 || v.Events[acknowledged] != s.writes {
 		s.writes = v.Events[acknowledged]
 		s.quietSince = v.Elapsed
-		s.faulty = len(v.Standing) > 0
+		s.faulty = len(v.Active) > 0
 	}
 	return s.writes > 0 && v.Elapsed-s.quietSince > patience/2*electionTimeout(v)
 }

@@ -95,9 +95,9 @@ func TestTheLastPlayOfARunIsFinished(t *testing.T) {
 		for id := 0; !s.finished(v); id++ {
 			v.Events = map[fault.Trigger]uint64{acknowledged: uint64(id)}
 			m := s.Next(r, v)
-			v.Standing = afterHealing(v, m.Heal).Standing
+			v.Active = afterHealing(v, m.Heal).Active
 			if m.Start != nil {
-				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
+				v.Active = append(v.Active, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
 			}
 			v.Elapsed += min(m.Wait, rearmInterval)
 			v.Left = max(0, length-v.Elapsed)
@@ -107,7 +107,7 @@ func TestTheLastPlayOfARunIsFinished(t *testing.T) {
 		require.LessOrEqual(t, v.Elapsed, length*3/2+rearmInterval, "seed %d", seed)
 		if v.Elapsed > length+rearmInterval && v.Elapsed < length*3/2 {
 			outlasted++
-			require.Empty(t, v.Standing, "seed %d: the play has healed its faults itself", seed)
+			require.Empty(t, v.Active, "seed %d: the play has healed its faults itself", seed)
 		}
 	}
 	require.Greater(t, outlasted, 3*Turns)

@@ -48,14 +48,14 @@ func (s *withStalls) Finished(v fault.View) bool { return s.inner.finished(v) }
 
 func (s *withStalls) Next(r *rand.Rand, v fault.View) fault.Move {
 	var own, others []fault.Active
-	for _, f := range v.Standing {
+	for _, f := range v.Active {
 		if isStall(f) {
 			own = append(own, f)
 		} else {
 			others = append(others, f)
 		}
 	}
-	v.Standing = others
+	v.Active = others
 
 	timed := v
 	if s.inner.chosen != nil {
@@ -116,7 +116,7 @@ func (s *withStalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.
 		}
 		s.armed[name] = v.Elapsed
 
-		settings := trap.StallSettings{Draw: uint64(r.Uint32()), Density: random.LogUniform(r, 0.004, 0.05)}
+		settings := trap.StallSettings{Seed: uint64(r.Uint32()), Density: random.LogUniform(r, 0.004, 0.05)}
 		if share > stalledShare {
 			settings.Density /= 5
 		}
@@ -126,7 +126,7 @@ func (s *withStalls) arm(r *rand.Rand, v fault.View, own []fault.Active) *fault.
 		with, _ := json.Marshal(settings) // plain data always marshals
 		nodes := []string{name}
 		stall := fault.Action{Kind: trap.StallAction, Nodes: nodes, With: with}
-		return &fault.Fault{Family: "freeze", Shape: "block", Nodes: nodes, Deeds: []fault.Action{stall}}
+		return &fault.Fault{Family: "freeze", Variant: "block", Nodes: nodes, Deeds: []fault.Action{stall}}
 	}
 	return nil
 }

@@ -31,10 +31,10 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 	armed := map[int]time.Duration{}
 	for id := 0; v.Elapsed < length; id++ {
 		v.Left = length - v.Elapsed
-		for i, f := range v.Standing {
+		for i, f := range v.Active {
 			if isWaiting(f) && v.Elapsed >= armed[f.ID]+catchAfter {
-				v.Standing[i].Changing = false
-				v.Standing[i].Since = v.Elapsed
+				v.Active[i].Changing = false
+				v.Active[i].Since = v.Elapsed
 				run.stalls++
 				run.lastStall[f.Fault.Nodes[0]] = v.Elapsed
 			}
@@ -43,9 +43,9 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 		m := s.Next(r, v)
 		if len(m.Probe) > 0 {
 			run.probes++
-			require.False(t, slices.ContainsFunc(v.Standing, isStall), "a stall would void the probe")
+			require.False(t, slices.ContainsFunc(v.Active, isStall), "a stall would void the probe")
 		}
-		v.Standing = afterHealing(v, m.Heal).Standing
+		v.Active = afterHealing(v, m.Heal).Active
 		if m.Start != nil {
 			f := fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed}
 			if isStall(f) {
@@ -54,10 +54,10 @@ func runWithStalls(t *testing.T, v fault.View, catchAfter time.Duration) stalled
 				armed[id] = v.Elapsed
 				require.Equal(t, len(v.Avoid) > 0, strings.Contains(string(m.Start.Deeds[0].With), `"outside":"raft"`))
 			}
-			v.Standing = append(v.Standing, f)
+			v.Active = append(v.Active, f)
 		}
 		wait := max(m.Wait, time.Millisecond)
-		if slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return isStall(f) && !f.Changing }) {
+		if slices.ContainsFunc(v.Active, func(f fault.Active) bool { return isStall(f) && !f.Changing }) {
 			run.stalled += wait
 		}
 		v.Elapsed += wait

@@ -20,7 +20,7 @@ func strandedNewcomer(r *rand.Rand) []step {
 	return []step{
 		launch(replace, follower), awaitSettled(follower, longestJoin), begin(refuse, follower), awaitEffect,
 		release(replace, follower), sleepFor(time.Duration(random.LogUniform(r, 5, 12) * float64(time.Second))),
-		heal(refuse, follower), surface(),
+		heal(refuse, follower), foreground(),
 	}
 }
 
@@ -43,10 +43,10 @@ func longTail(r *rand.Rand) []step {
 	}
 	if r.IntN(3) == 0 {
 		return slices.Concat([]step{begin(cutAway, laggards)}, steps,
-			[]step{heal(cutAway, leadersSide), awaitWrite, wait(r, 1, 2), surface()})
+			[]step{heal(cutAway, leadersSide), awaitWrite, wait(r, 1, 2), foreground()})
 	}
 	return append(steps, awaitElection, awaitWrite, heal(cutAway, leadersSide), awaitTerm(oldLeader),
-		transfer(oldLeader), awaitHandOver, rush(oldLeader), awaitWrite, wait(r, 1, 2), surface())
+		transfer(oldLeader), awaitHandOver, rush(oldLeader), awaitWrite, wait(r, 1, 2), foreground())
 }
 
 // changes says what the cluster can do during an absence.
@@ -77,7 +77,7 @@ func (a changes) absence(r *rand.Rand) []step {
 	}
 	steps = slices.Concat(steps,
 		maybe(r, once(begin(compact, leader), compact, leader)...), maybe(r, begin(alarm, leader), awaitEffect),
-		[]step{heal(away, few), surface(), awaitEffect, begin(idle, all), awaitRest()})
+		[]step{heal(away, few), foreground(), awaitEffect, begin(idle, all), awaitRest()})
 	return slices.Concat(steps, maybe(r, append(restart(few), awaitRest())...))
 }
 
@@ -113,7 +113,7 @@ func tornWrites(r *rand.Rand) (steps []step) {
 // et al., OSDI 2014). The leadership moves first, because a leader that has sent a snapshot may keep its log.
 func powerAfterSnapshot(r *rand.Rand) []step {
 	return append(trim(follower, transfer(pivot), awaitLaunched(handOver, leader))(r),
-		surface(), begin(idle, all), awaitEffect, heal(cutAway, follower), awaitInstalledPatiently,
+		foreground(), begin(idle, all), awaitEffect, heal(cutAway, follower), awaitInstalledPatiently,
 		begin(deafen, follower), sleepFor(restTime), begin(powerOff, follower), heal(deafen, follower),
 		heal(powerOff, follower), awaitUp(follower), awaitRest())
 }
@@ -127,7 +127,7 @@ func errorsAmidOperations(r *rand.Rand) []step {
 	case 0: // the load alone
 	case 1: // the transfer of a snapshot, from or to the member
 		before = trim(follower)(r)
-		meanwhile = []step{heal(cutAway, follower), awaitLogged(history.ToldInstalledSnapshot, follower)}
+		meanwhile = []step{heal(cutAway, follower), awaitLogged(history.StepInstalledSnapshot, follower)}
 	default:
 		before = maybe(r, begin(idle, all), awaitEffect)
 		for _, a := range random.Shuffled(r, []action{compact, defragment, checkpoint, largeEntry})[:2] {
@@ -136,7 +136,7 @@ func errorsAmidOperations(r *rand.Rand) []step {
 		meanwhile = append(meanwhile, heal(idle, all))
 	}
 	return slices.Concat(before, []step{launch(oneError, hit), sleep(r, 0.1, 0.3)}, meanwhile,
-		[]step{surface(), awaitEffect, wait(r, 1, 2), healAll, awaitUp(all), probe}, maybe(r, restart(hit)...))
+		[]step{foreground(), awaitEffect, wait(r, 1, 2), healAll, awaitUp(all), probe}, maybe(r, restart(hit)...))
 }
 
 // replacements replaces members several times, mostly while the clients are idle, so that no snapshot comes between
@@ -155,7 +155,7 @@ func replacements(r *rand.Rand) []step {
 		steps = slices.Concat(steps, once(begin(replace, replaced), replace, replaced), []step{swap})
 	}
 	return slices.Concat(steps, restart(witness),
-		[]step{awaitRest(), heal(idle, all), recast, transfer(witness), awaitHandOver, surface()})
+		[]step{awaitRest(), heal(idle, all), reassignLeader, transfer(witness), awaitHandOver, foreground()})
 }
 
 // unheardPromotion removes the leader when a new member has just become a voter, and has not heard of that yet. The
@@ -171,7 +171,7 @@ func unheardPromotion(r *rand.Rand) []step {
 		launch(replace, follower), awaitSettled(follower, longestJoin), begin(slowIn, follower), awaitEffect,
 		release(replace, follower), awaitSettled(follower, longestJoin),
 		sleep(r, 0.1, 0.2), // the others must have heard of it
-		removeLeader, heal(slowIn, follower), probe, healAll, surface(),
+		removeLeader, heal(slowIn, follower), probe, healAll, foreground(),
 	}
 }
 
@@ -183,7 +183,7 @@ func staleLeaderAndNewcomer(r *rand.Rand) []step {
 		launch(replace, follower), awaitElection, awaitSettled(follower, longestJoin),
 		beginCut(follower, func(of roles) []string { return of[leader] }), awaitEffect,
 		release(replace, follower), awaitSettled(follower, longestStart+time.Second),
-		heal(suspend, oldLeader), wait(r, 2, 4), healAll, surface(),
+		heal(suspend, oldLeader), wait(r, 2, 4), healAll, foreground(),
 	}
 }
 

@@ -24,14 +24,14 @@ func performInSearch(t *testing.T, s scenario, seed uint64, v fault.View) (begun
 	for p := newPlay(c, r, s); ; {
 		m, over := p.next(r, v)
 		if over {
-			require.Empty(t, v.Standing, "all is healed")
+			require.Empty(t, v.Active, "all is healed")
 			return begun
 		}
 		require.Less(t, v.Elapsed, time.Minute, "it ends")
-		v.Standing = afterHealing(v, m.Heal).Standing
+		v.Active = afterHealing(v, m.Heal).Active
 		if m.Start != nil {
 			require.NoError(t, c.Actions.Check(*m.Start, v.Nodes))
-			v.Standing = append(v.Standing, fault.Active{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
+			v.Active = append(v.Active, fault.Active{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
 			begun = append(begun, *m.Start)
 		}
 		if slices.Contains(m.Until, fault.Trigger{Event: fault.LeaderElected}) {
@@ -70,7 +70,7 @@ func TestAbsence(t *testing.T) {
 		away := 0
 		for _, f := range performInSearch(t, changes{snapshots: true, members: true}.absence, seed, searchView(7)) {
 			families[f.Family] = true
-			if f.Aim == few {
+			if f.Selector == few {
 				away = len(f.Nodes)
 			}
 			if f.Family == "replace" {
@@ -86,7 +86,7 @@ func TestAbsence(t *testing.T) {
 func TestTheWitnessOfReplacementsRestarts(t *testing.T) {
 	var gone, restarted []string
 	for _, f := range performInSearch(t, replacements, 1, searchView(3)) {
-		switch f.Aim {
+		switch f.Selector {
 		case replaced:
 			gone = append(gone, f.Nodes...)
 		case witness:
@@ -122,10 +122,10 @@ func movesOf(t *testing.T, s scenario, seed uint64, v fault.View) (moves []strin
 		for _, id := range m.Heal {
 			add("heal " + families[id])
 		}
-		v.Standing = afterHealing(v, m.Heal).Standing
+		v.Active = afterHealing(v, m.Heal).Active
 		if m.Start != nil {
 			add(m.Start.Family + " " + m.Start.Nodes[0])
-			v.Standing = append(v.Standing, fault.Active{ID: len(families), Fault: *m.Start, Since: v.Elapsed})
+			v.Active = append(v.Active, fault.Active{ID: len(families), Fault: *m.Start, Since: v.Elapsed})
 			families = append(families, m.Start.Family)
 		}
 		if m.Rush != "" {
@@ -193,9 +193,9 @@ func TestThePowerFailsOnlyAfterALateSnapshot(t *testing.T) {
 				v.Events = map[fault.Trigger]uint64{snapshotInstalled: 1}
 			}
 			m, _ := p.next(r, v)
-			v.Standing = afterHealing(v, m.Heal).Standing
+			v.Active = afterHealing(v, m.Heal).Active
 			if m.Start != nil {
-				v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
+				v.Active = append(v.Active, fault.Active{ID: id, Fault: *m.Start, Since: v.Elapsed})
 				switch m.Start.Family {
 				case "idle":
 					arrival = v.Elapsed + late

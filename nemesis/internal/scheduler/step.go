@@ -57,12 +57,12 @@ func newPlay(c Catalogue, r *rand.Rand, s scenario) *play {
 // next returns the next move, or reports that the play is over.
 func (p *play) next(r *rand.Rand, v fault.View) (m fault.Move, over bool) {
 	if p.starting != nil {
-		p.faults[*p.starting] = append(p.faults[*p.starting], v.Standing[len(v.Standing)-1].ID)
+		p.faults[*p.starting] = append(p.faults[*p.starting], v.Active[len(v.Active)-1].ID)
 		p.starting = nil
 	}
-	standing := v.Standing
+	active := v.Active
 	for len(p.steps) > 0 {
-		v.Standing, p.hidden = p.split(standing)
+		v.Active, p.hidden = p.split(active)
 		if p.began == nil {
 			p.began = new(v)
 		}
@@ -88,7 +88,7 @@ func (p *play) isUnderway() bool {
 func (p *play) abandon(v fault.View) {
 	p.steps = []step{p.steps[0], healAll, probe}
 	if v.MajorityServes {
-		p.steps = slices.Insert(p.steps, 1, surface(), keepMinority(false))
+		p.steps = slices.Insert(p.steps, 1, foreground(), keepMinority(false))
 	}
 }
 
@@ -99,7 +99,7 @@ func (p *play) left(v fault.View, timeouts float64) time.Duration {
 
 // changing reports whether a fault is being injected or healed. The harness calls the scheduler again after that.
 func changing(v fault.View) bool {
-	return slices.ContainsFunc(v.Standing, func(f fault.Active) bool { return f.Changing })
+	return slices.ContainsFunc(v.Active, func(f fault.Active) bool { return f.Changing })
 }
 
 // begin starts a fault without waiting for its confirmation. It skips a fault that is impossible or unobservable.
@@ -116,9 +116,9 @@ func beginAs(a action, role string, choose func(*play, *rand.Rand, fault.View) *
 		if f == nil || !p.supports(v, f.Family) || p.races(v, f) || !p.observable(v, f) {
 			return fault.Move{Wait: pollInterval}, !changing(v)
 		}
-		f.Aim, p.starting = role, &faultKey{a, role}
+		f.Selector, p.starting = role, &faultKey{a, role}
 		if p.leaderless {
-			f.Aim = withoutLeader(role)
+			f.Selector = withoutLeader(role)
 		}
 		return fault.Move{Start: f}, true
 	}
@@ -129,7 +129,7 @@ func beginAs(a action, role string, choose func(*play, *rand.Rand, fault.View) *
 func heal(a action, role string) step {
 	return func(p *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
 		healed := func(id int) bool { // by healAll
-			return !slices.ContainsFunc(slices.Concat(v.Standing, p.hidden), func(f fault.Active) bool { return f.ID == id })
+			return !slices.ContainsFunc(slices.Concat(v.Active, p.hidden), func(f fault.Active) bool { return f.ID == id })
 		}
 		ids := slices.DeleteFunc(slices.Clone(p.faults[faultKey{a, role}]), healed)
 		if len(ids) == 0 {
@@ -145,12 +145,12 @@ func heal(a action, role string) step {
 
 // healAll is done when no fault is left.
 func healAll(_ *play, _ *rand.Rand, v fault.View) (fault.Move, bool) {
-	return fault.Move{Heal: healable(v), Wait: minHold}, len(v.Standing) == 0
+	return fault.Move{Heal: healable(v), Wait: minHold}, len(v.Active) == 0
 }
 
 // healable returns the IDs of the faults that have been active for long enough to count.
 func healable(v fault.View) (ids []int) {
-	for _, f := range v.Standing {
+	for _, f := range v.Active {
 		if !f.Changing && v.Elapsed >= f.Since+minHold {
 			ids = append(ids, f.ID)
 		}

@@ -37,24 +37,24 @@ func performProbing(
 	for p := newPlay(builtIn(), r, s); ; {
 		m, over := p.next(r, v)
 		if over {
-			require.Empty(t, v.Standing, "all is healed")
+			require.Empty(t, v.Active, "all is healed")
 			return begun, probes
 		}
 		if m.Probe != nil {
 			probes = append(probes, m.Probe)
 		}
 		require.Less(t, v.Elapsed, 10*time.Second, "it ends")
-		v.Standing = afterHealing(v, m.Heal).Standing
+		v.Active = afterHealing(v, m.Heal).Active
 		if m.Start != nil {
 			require.NoError(t, builtIn().Actions.Check(*m.Start, v.Nodes))
-			v.Standing = append(v.Standing, fault.Active{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
+			v.Active = append(v.Active, fault.Active{ID: len(begun), Fault: *m.Start, Since: v.Elapsed})
 			begun = append(begun, *m.Start)
 		}
 		whole := selector.Without(v.Nodes, v.Leaders)
 		v.Up = v.Nodes
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			v.Up = selector.Without(v.Up, builtIn().impact(f.Fault.Deeds...).Down)
-			if f.Fault.Aim != everyLink {
+			if f.Fault.Selector != everyLink {
 				whole = selector.Without(whole, f.Fault.Nodes)
 			}
 		}
@@ -107,14 +107,14 @@ func TestAStartTakesUntilTheNodeAnswers(t *testing.T) {
 }
 
 func TestALoggedStepMayComeBeforeOrAfterTheNodeAnswers(t *testing.T) {
-	sent := map[fault.Trigger]uint64{{Event: fault.Logged, What: history.ToldSendsSnapshot}: 1}
+	sent := map[fault.Trigger]uint64{{Event: fault.Logged, What: history.StepSendsSnapshot}: 1}
 	running := map[string]history.Status{"n2": {}}
 	for name, views := range map[string][]fault.View{
 		"before": {{}, {Events: sent}},
 		"after":  {{}, {Elapsed: 3 * defaultElection, Statuses: running}, {Elapsed: 4 * defaultElection, Events: sent}},
 		"never":  {{Statuses: running}, {Elapsed: 2 * defaultElection}},
 	} {
-		p := &play{roles: roles{follower: {"n2"}}, steps: []step{awaitLogged(history.ToldSendsSnapshot, follower)}}
+		p := &play{roles: roles{follower: {"n2"}}, steps: []step{awaitLogged(history.StepSendsSnapshot, follower)}}
 		for i, v := range views {
 			_, over := p.next(nil, v)
 			require.Equal(t, i == len(views)-1, over, name)

@@ -48,7 +48,7 @@ func (s *swarm) Next(r *rand.Rand, v fault.View) (m fault.Move) {
 	if slices.Contains(v.Can, capability.Leader) && (len(v.Leaders) == 0 || v.Leaders[0] != s.last) {
 		s.leaderSince, s.calmSince = v.Elapsed, v.Elapsed
 	}
-	if len(v.Standing) > 0 {
+	if len(v.Active) > 0 {
 		s.lastFault, s.calmSince = v.Elapsed, v.Elapsed
 	}
 	if len(v.Leaders) > 0 {
@@ -56,10 +56,10 @@ func (s *swarm) Next(r *rand.Rand, v fault.View) (m fault.Move) {
 	}
 	s.endStarving(v)
 	s.planEnds(r, v)
-	leaving, standing := 0, 0
-	for _, f := range v.Standing {
+	leaving, active := 0, 0
+	for _, f := range v.Active {
 		switch over := !f.Changing && s.ends[f.ID] <= v.Elapsed; {
-		case f.Fault.Aim == everyLink:
+		case f.Fault.Selector == everyLink:
 			if over {
 				m.Heal = append(m.Heal, f.ID)
 			}
@@ -67,7 +67,7 @@ func (s *swarm) Next(r *rand.Rand, v fault.View) (m fault.Move) {
 			m.Heal = append(m.Heal, f.ID)
 			leaving++
 		default:
-			standing++
+			active++
 		}
 	}
 	if v.Elapsed >= s.episode.until {
@@ -78,8 +78,8 @@ func (s *swarm) Next(r *rand.Rand, v fault.View) (m fault.Move) {
 			return s.nextLook(v, m)
 		}
 	}
-	room := standing < s.episode.maxFaults && (v.Elapsed >= s.due(v) || len(s.pending) > 0)
-	swap := leaving > 0 && standing+leaving <= s.episode.maxFaults &&
+	room := active < s.episode.maxFaults && (v.Elapsed >= s.due(v) || len(s.pending) > 0)
+	swap := leaving > 0 && active+leaving <= s.episode.maxFaults &&
 		(len(s.pending) > 0 || r.Float64() < s.episode.swap && (!s.needsLeader || v.Elapsed >= s.due(v)))
 	tried := room || swap
 	if tried {
@@ -147,18 +147,18 @@ const maxStarved = 8 * time.Second
 
 // planEnds chooses the durations of the faults that have become active since the last call.
 func (s *swarm) planEnds(r *rand.Rand, v fault.View) {
-	for _, f := range v.Standing {
+	for _, f := range v.Active {
 		if f.Changing || s.planned[f.ID] {
 			continue
 		}
 		s.planned[f.ID] = true
-		if f.Fault.Aim == everyLink {
+		if f.Fault.Selector == everyLink {
 			s.ends[f.ID] = s.episode.until
 			continue
 		}
 		hold := max(exponential(r, s.episode.holds[f.Fault.Family]), minHold)
 		switch {
-		case f.Fault.Aim == selector.Holder: // sometimes shorter than the lease, sometimes longer
+		case f.Fault.Selector == selector.Holder: // sometimes shorter than the lease, sometimes longer
 			hold = max(time.Duration(random.LogUniform(r, 0.3, 2.5)*float64(v.Lease)), minHold)
 		case s.onlyOperations(&f.Fault):
 			hold = minHold
@@ -178,22 +178,22 @@ func (s *swarm) planEnds(r *rand.Rand, v fault.View) {
 // nextLook sets m.Wait to the time until a fault ends or the next one may start.
 func (s *swarm) nextLook(v fault.View, m fault.Move) fault.Move {
 	until := min(s.episode.until, v.Elapsed+2*time.Second)
-	end, standing := until, 0 // end is the earliest end of a fault
-	for _, f := range v.Standing {
+	end, active := until, 0 // end is the earliest end of a fault
+	for _, f := range v.Active {
 		switch over, ok := s.ends[f.ID]; {
-		case f.Fault.Aim == everyLink || slices.Contains(m.Heal, f.ID):
+		case f.Fault.Selector == everyLink || slices.Contains(m.Heal, f.ID):
 		case f.Changing: // the harness calls Next when it has taken effect
-			standing++
+			active++
 		case ok:
 			end = min(end, over)
-			standing++
+			active++
 		}
 	}
 	until = min(until, end)
-	if m.Start != nil && m.Start.Aim != everyLink {
-		standing++
+	if m.Start != nil && m.Start.Selector != everyLink {
+		active++
 	}
-	if standing < s.episode.maxFaults {
+	if active < s.episode.maxFaults {
 		until = min(until, max(s.due(v), v.Elapsed+minWait))
 	}
 	m.Wait = max(until-v.Elapsed, minWait)

@@ -34,7 +34,7 @@ func act(t *testing.T, spec string, seed uint64, can []capability.Name, check fu
 	acts := map[int]time.Duration{} // when each fault comes into force
 	for id := 0; v.Elapsed < time.Minute; {
 		down := map[string]bool{}
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			for _, action := range f.Fault.Deeds {
 				for _, n := range action.Nodes {
 					down[n] = true
@@ -56,23 +56,23 @@ func act(t *testing.T, spec string, seed uint64, can []capability.Name, check fu
 		line, err := json.Marshal(m)
 		require.NoError(t, err)
 		moves = append(moves, fmt.Sprintf("%v %s", v.Elapsed, line))
-		v.Standing = slices.DeleteFunc(v.Standing, func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })
+		v.Active = slices.DeleteFunc(v.Active, func(f fault.Active) bool { return slices.Contains(m.Heal, f.ID) })
 		if m.Start != nil {
-			v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *m.Start, Changing: true})
+			v.Active = append(v.Active, fault.Active{ID: id, Fault: *m.Start, Changing: true})
 			acts[id] = v.Elapsed + time.Duration(world.IntN(300))*time.Millisecond
 			id++
 		}
 		require.Positive(t, m.Wait)
 		next := v.Elapsed + m.Wait
-		for _, f := range v.Standing {
+		for _, f := range v.Active {
 			if f.Changing {
 				next = min(next, acts[f.ID])
 			}
 		}
 		v.Elapsed = next
-		for i, f := range v.Standing {
+		for i, f := range v.Active {
 			if f.Changing && acts[f.ID] <= next {
-				v.Standing[i].Changing, v.Standing[i].Since = false, next
+				v.Active[i].Changing, v.Active[i].Since = false, next
 			}
 		}
 	}
@@ -106,28 +106,28 @@ func TestDirectors(t *testing.T) {
 	kinds, nodes := builtIn().Actions, node.Names(5)
 	for _, spec := range []string{"swarm", "watch"} {
 		t.Run(spec, func(t *testing.T) {
-			families, maxFaults, aims, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
+			families, maxFaults, selectors, swaps, held, beside := map[string]int{}, 0, map[string]int{}, 0, map[bool]int{}, 0
 			for seed := range uint64(20) {
 				once := act(t, spec, seed, everything(), func(v fault.View, m fault.Move) {
 					for _, id := range m.Heal {
-						i := slices.IndexFunc(v.Standing, func(f fault.Active) bool { return f.ID == id })
+						i := slices.IndexFunc(v.Active, func(f fault.Active) bool { return f.ID == id })
 						require.GreaterOrEqual(t, i, 0, "only what stands is healed")
-						require.False(t, v.Standing[i].Changing, "... and is in force")
-						held[v.Elapsed-v.Standing[i].Since > 300*time.Millisecond]++
+						require.False(t, v.Active[i].Changing, "... and is in force")
+						held[v.Elapsed-v.Active[i].Since > 300*time.Millisecond]++
 					}
-					maxFaults = max(maxFaults, len(v.Standing))
+					maxFaults = max(maxFaults, len(v.Active))
 					if m.Start == nil {
 						return
 					}
 					require.NoError(t, kinds.Check(*m.Start, nodes))
 					require.False(t, builtIn().races(v, m.Start))
-					for _, f := range v.Standing {
+					for _, f := range v.Active {
 						if f.Changing {
 							beside++
 						}
 					}
 					families[m.Start.Family]++
-					aims[m.Start.Aim]++
+					selectors[m.Start.Selector]++
 					if len(m.Heal) > 0 {
 						swaps++
 					}
@@ -142,8 +142,8 @@ func TestDirectors(t *testing.T) {
 			require.Positive(t, beside, "some begin while others come into force")
 			require.Positive(t, held[false], "some faults are over before an election is")
 			require.Positive(t, held[true], "some outlast it")
-			require.Equal(t, spec != "swarm", aims[oldLeader] > 0 && aims[returning] > 0, "%v", aims)
-			require.Positive(t, aims[victim])
+			require.Equal(t, spec != "swarm", selectors[oldLeader] > 0 && selectors[returning] > 0, "%v", selectors)
+			require.Positive(t, selectors[victim])
 		})
 	}
 }
@@ -168,7 +168,7 @@ func TestStarved(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	f := isolated.Next(r, v)
 	require.Equal(t, "n2", builtIn().cutOff(v, f))
-	v.Standing = []fault.Active{{ID: 7, Fault: *f, Since: time.Second}}
+	v.Active = []fault.Active{{ID: 7, Fault: *f, Since: time.Second}}
 	s := newSwarm(builtIn())
 	s.episode = episode{starve: 1, until: time.Minute, maxFaults: 1}
 	s.planEnds(r, v)
@@ -186,7 +186,7 @@ func TestStarved(t *testing.T) {
 // A node with a slow disk is not paused, because a process that is blocked on its disk cannot be stopped.
 func TestNodeWithSlowDiskIsNotPaused(t *testing.T) {
 	slow := builtIn().Families["slow-disk"].New("slow", "n2").Next(aRand(), ledByN1(3))
-	v := fault.View{Nodes: node.Names(3), Standing: []fault.Active{{Fault: *slow}}}
+	v := fault.View{Nodes: node.Names(3), Active: []fault.Active{{Fault: *slow}}}
 	require.True(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1", "n2"})))
 	require.False(t, builtIn().pausesSlowDisk(v, plainFault("pause", []string{"n1"})))
 	require.False(t, builtIn().pausesSlowDisk(v, plainFault("kill", []string{"n2"})))

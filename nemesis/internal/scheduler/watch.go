@@ -108,15 +108,15 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
 func (w *watch) endPlay(v fault.View) {
-	took := v.Elapsed - w.since
+	elapsed := v.Elapsed - w.since
 	w.playing = nil
 	if w.candidate == nil {
-		w.required.finish(v, took)
-		w.skip(took)
+		w.required.finish(v, elapsed)
+		w.skip(elapsed)
 		return
 	}
-	w.played += took
-	w.candidate.spent += took
+	w.played += elapsed
+	w.candidate.spent += elapsed
 }
 
 // scenarioIsDue reports whether an episode is over, and scenarios have had less than their share.

@@ -79,14 +79,14 @@ func TestScenariosWithoutALeader(t *testing.T) {
 			for id := 0; v.Elapsed < 10*time.Minute; id++ {
 				v.Events = map[fault.Trigger]uint64{acknowledged: uint64(id)}
 				m := w.Next(r, v)
-				v.Standing = afterHealing(v, m.Heal).Standing
+				v.Active = afterHealing(v, m.Heal).Active
 				if f := m.Start; f != nil {
-					v.Standing = append(v.Standing, fault.Active{ID: id, Fault: *f, Since: v.Elapsed})
+					v.Active = append(v.Active, fault.Active{ID: id, Fault: *f, Since: v.Elapsed})
 					if w.playing != nil {
 						require.NoError(t, catalogue.Actions.Check(*f, v.Nodes))
-						require.NotContains(t, f.Aim, "leader")
+						require.NotContains(t, f.Selector, "leader")
 					}
-					if w.playing != nil && f.Aim == selector.All {
+					if w.playing != nil && f.Selector == selector.All {
 						require.Equal(t, v.Nodes, f.Nodes)
 						ofAll = append(ofAll, f.Family)
 					}

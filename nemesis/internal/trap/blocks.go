@@ -129,7 +129,7 @@ func (c *Chooser) forStall(p *program, s StallSettings) (failpoint.Trap, error) 
 		return t, nil
 	}
 
-	r := rand.New(rand.NewPCG(s.Draw, 0))
+	r := rand.New(rand.NewPCG(s.Seed, 0))
 	for i, chance := range p.chances(s.Density) {
 		if r.Float64() < chance && !InPackage(p.blocks[i].Function, s.Outside) {
 			arm(i)

@@ -41,7 +41,7 @@ func (counted) SetTrap(context.Context, failpoint.Trap) (func() (string, error),
 func timesChosen(t *testing.T, c *Chooser, n counted, s StallSettings) (times [5]int) {
 	program, err := c.readProgram(t.Context(), n)
 	require.NoError(t, err)
-	for s.Draw = range uint64(4000) {
+	for s.Seed = range uint64(4000) {
 		chosen, err := c.forStall(program, s)
 		require.NoError(t, err)
 		for i := range times {

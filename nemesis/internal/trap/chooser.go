@@ -194,7 +194,7 @@ func (c *Chooser) forAttempt(in server, s FreezeSettings, patience time.Duration
 		wanted = in.points.among(caught...).names()
 		return trapInside(s, wanted), wanted
 	}
-	r := rand.New(rand.NewPCG(s.Draw, 0))
+	r := rand.New(rand.NewPCG(s.Seed, 0))
 	usable := in.points.filter(func(p failpoint.Point) bool {
 		return (p.CanFail || !s.Fail) && !InPackage(p.Name, s.Outside)
 	})

@@ -58,7 +58,7 @@ func TestHoldsWalkThroughAnOperation(t *testing.T) {
 	passed := all[:20]
 	c := NewChooser(Guide{})
 	for i := range uint64(100) {
-		s := FreezeSettings{During: "defragment", Inside: inside, Then: []string{"crash"}, Draw: i}
+		s := FreezeSettings{During: "defragment", Inside: inside, Then: []string{"crash"}, Seed: i}
 		trap, _ := c.forAttempt(server{points: all}, s, time.Second)
 		require.Equal(t, inside, trap.Inside)
 		require.Equal(t, forever, trap.InsideFor)
@@ -77,7 +77,7 @@ func TestAFailpointThatIsNoLongerPassedIsTriedLess(t *testing.T) {
 		Attempts: compaction(map[string]int{"s.a": 0, "s.b": 1, "s.c": 0}), InVain: compaction(map[string]int{"s.a": 20}),
 	}})
 	for seed := range uint64(30) {
-		_, wanted := c.forAttempt(server{points: all}, FreezeSettings{During: "compact", Inside: "compact", Draw: seed}, time.Second)
+		_, wanted := c.forAttempt(server{points: all}, FreezeSettings{During: "compact", Inside: "compact", Seed: seed}, time.Second)
 		require.NotContains(t, wanted, "s.a")
 	}
 }
@@ -88,7 +88,7 @@ func TestErrorsGoWhereTheyAreNotFatal(t *testing.T) {
 		Attempts: compaction(map[string]int{"a": 2, "b": 3, "c": 3, "d": 0}), Fatal: compaction(map[string]int{"a": 2}),
 	}})
 	for seed := range uint64(30) {
-		s := FreezeSettings{During: "compact", Inside: "compact", Fail: true, Draw: seed}
+		s := FreezeSettings{During: "compact", Inside: "compact", Fail: true, Seed: seed}
 		trap, wanted := c.forAttempt(server{points: all}, s, time.Second)
 		require.True(t, trap.Fail)
 		require.NotContains(t, trap.After, "d")
@@ -100,7 +100,7 @@ func TestOnlyANamedFailpointNeedsNoMatchingStack(t *testing.T) {
 	all := points{{Name: "beforeSave"}, {Name: "s.a"}, {Name: "s.b"}}
 	c, unfiltered := NewChooser(Guide{Counts: Counts{Attempts: compaction(map[string]int{"s.a": 0})}}), 0
 	for seed := range uint64(50) {
-		s := FreezeSettings{During: "compact", Inside: "compact|beforesave", Draw: seed}
+		s := FreezeSettings{During: "compact", Inside: "compact|beforesave", Seed: seed}
 		if trap, _ := c.forAttempt(server{points: all}, s, time.Second); trap.InsideFor == 0 {
 			unfiltered++
 			require.Equal(t, map[string]time.Duration{"beforeSave": 0}, trap.After)
@@ -121,7 +121,7 @@ func TestHoldsOutsideAPackage(t *testing.T) {
 	all := points{{Name: "raft.Raft.run.1"}, {Name: "raftwal.Store.1"}, {Name: "agent.consul.apply.1"}}
 	c, armed := NewChooser(Guide{Counts: Counts{Attempts: compaction(map[string]int{"raft.Raft.run.1": 0})}}), map[string]bool{}
 	for seed := range uint64(100) {
-		s := FreezeSettings{During: "compact", Outside: "raft", Inside: []string{"", "compact"}[seed%2], Draw: seed}
+		s := FreezeSettings{During: "compact", Outside: "raft", Inside: []string{"", "compact"}[seed%2], Seed: seed}
 		trap, _ := c.forAttempt(server{points: all}, s, time.Second)
 		for name := range trap.After {
 			armed[name] = true
@@ -137,7 +137,7 @@ func TestHalfOfTheHoldsPreferChangedCode(t *testing.T) {
 	}
 	c, only := NewChooser(Guide{}), 0
 	for seed := range uint64(200) {
-		trap, _ := c.forAttempt(server{points: all}, FreezeSettings{During: Load, Draw: seed, Prefer: []string{"p.c"}}, time.Second)
+		trap, _ := c.forAttempt(server{points: all}, FreezeSettings{During: Load, Seed: seed, Prefer: []string{"p.c"}}, time.Second)
 		if slices.Equal(armedAtOnce(trap), []string{"p.c"}) {
 			only++
 		}

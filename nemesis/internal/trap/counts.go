@@ -136,7 +136,7 @@ func AttemptsOf(h *history.History) iter.Seq[Attempt] {
 			if points := caught[node]; len(points) > 0 {
 				a.Point = points[0]
 			}
-			a.Fatal = s.getsError() && slices.ContainsFunc(h.Notes().Exits, func(e history.Said[history.Exit]) bool {
+			a.Fatal = s.getsError() && slices.ContainsFunc(h.Notes().Exits, func(e history.Observed[history.Exit]) bool {
 				return e.Node == node && e.At >= f.Began && e.At-exitWait <= f.Healing
 			})
 			if !yield(a) {

@@ -44,7 +44,7 @@ func (c *Chooser) Freeze(ctx context.Context, in *fault.Injection, nodes []strin
 	catches := make(chan catch, len(nodes)*s.Goroutines)
 	var errs []error
 	for i, name := range nodes {
-		r := rand.New(rand.NewPCG(s.Draw, uint64(i)))
+		r := rand.New(rand.NewPCG(s.Seed, uint64(i)))
 		if err := setFreezes(ctx, holding, in.Node(name), r, s, &traps, catches); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
 		}

@@ -28,10 +28,10 @@ const (
 
 // StopSettings are the settings of the actions that stop nodes at a failpoint.
 type StopSettings struct {
-	// Point names a failpoint. If it is empty, the seed Draw chooses failpoints, and Rare prefers the failpoints that the
+	// Point names a failpoint. If it is empty, the seed Seed chooses failpoints, and Rare prefers the failpoints that the
 	// process seldom passes.
 	Point string `json:"point,omitempty"`
-	Draw  uint64 `json:"draw,omitempty"`
+	Seed  uint64 `json:"draw,omitempty"`
 	Rare  bool   `json:"rare,omitempty"`
 	// Applying prefers the goroutine that applies a committed entry.
 	Applying bool `json:"applying,omitempty"`
@@ -73,9 +73,9 @@ func (s StopSettings) Repeatable() StopSettings {
 
 // FreezeSettings are the settings of [FreezeAction].
 type FreezeSettings struct {
-	// Goroutines is how many to hold in each node, and Draw is the seed that chooses their failpoints.
+	// Goroutines is how many to hold in each node, and Seed is the seed that chooses their failpoints.
 	Goroutines int    `json:"goroutines"`
-	Draw       uint64 `json:"draw,omitempty"`
+	Seed       uint64 `json:"draw,omitempty"`
 	// During names an operation that other faults are about to cause. The freeze is then an attempt to catch in it.
 	During string `json:"during,omitempty"`
 	// Inside has words from the names of that operation's functions, with "|" between them. Without it, the goroutine
@@ -130,10 +130,10 @@ func (s FreezeSettings) insideLists(point string) bool {
 
 // StallSettings are the settings of [StallAction].
 type StallSettings struct {
-	// Block names the block. Without it, the seed Draw chooses many, each with a chance of Density divided by the mean
+	// Block names the block. Without it, the seed Seed chooses many, each with a chance of Density divided by the mean
 	// number of times that a process passes it.
 	Block   string  `json:"block,omitempty"`
-	Draw    uint64  `json:"draw,omitempty"`
+	Seed    uint64  `json:"draw,omitempty"`
 	Density float64 `json:"density,omitempty"`
 	// Outside names a package in which no block is chosen.
 	Outside string `json:"outside,omitempty"`

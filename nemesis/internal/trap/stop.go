@@ -149,7 +149,7 @@ func (st *stop) await(ctx context.Context, n node.Node) (catch, error) {
 	if err != nil {
 		return catch{}, err
 	}
-	r := rand.New(rand.NewPCG(st.Draw, uint64(slices.Index(st.nodes, n.Name()))))
+	r := rand.New(rand.NewPCG(st.Seed, uint64(slices.Index(st.nodes, n.Name()))))
 	t, err := forStop(r, srv, st.StopSettings, st.effect)
 	if err != nil {
 		return catch{}, err

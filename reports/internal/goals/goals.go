@@ -14,8 +14,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Waypoint is a coverage goal.
-type Waypoint struct {
+// goal is a coverage goal.
+type goal struct {
 	Name string
 	// Needs names the kind of log line or status without which the goal cannot be detected. It may be empty.
 	Needs string
@@ -66,7 +66,7 @@ func (t *tracker) see(e history.Event) {
 // KnowsLeaders reports whether the run knew its leaders, so that the goals about leaders could be detected.
 func KnowsLeaders(of []Reach) bool {
 	return slices.ContainsFunc(of, func(r Reach) bool {
-		return !r.Unseen && slices.ContainsFunc(all, func(w Waypoint) bool { return w.Name == r.Name && w.Needs == leaders })
+		return !r.Unseen && slices.ContainsFunc(all, func(w goal) bool { return w.Name == r.Name && w.Needs == leaders })
 	})
 }
 
@@ -74,7 +74,7 @@ func KnowsLeaders(of []Reach) bool {
 func (t *tracker) result() []Reach {
 	result := slices.Clone(t.reach)
 	for i, w := range all {
-		result[i].Unseen = w.Needs != "" && !t.state.told[w.Needs]
+		result[i].Unseen = w.Needs != "" && !t.state.logged[w.Needs]
 	}
 	return result
 }
@@ -154,14 +154,14 @@ type state struct {
 	healedAt   time.Duration            // the last heal
 	lostAt     time.Duration            // when the quorum was lost, or -1
 	sending    map[string]time.Duration // when each node began to send a snapshot
-	told       map[string]bool          // the values of Needs that the target provides
+	logged     map[string]bool          // the values of Needs that the target provides
 }
 
 func newState() state {
 	return state{
 		election: 150 * time.Millisecond, leads: map[string]uint64{}, claimed: map[uint64]string{},
 		candidates: map[uint64][]string{}, votes: map[string]uint64{}, writes: map[int]bool{},
-		faults: map[int]*fault{}, sending: map[string]time.Duration{}, told: map[string]bool{},
+		faults: map[int]*fault{}, sending: map[string]time.Duration{}, logged: map[string]bool{},
 		reads: []string{"read"}, healedAt: -1, lostAt: -1,
 	}
 }
@@ -185,8 +185,8 @@ func (s *state) apply(e history.Event) (m moment, relevant bool) {
 			if len(t.Reads) > 0 {
 				s.reads = t.Reads
 			}
-			for _, what := range t.Tells {
-				s.told[what] = true
+			for _, what := range t.StepKinds {
+				s.logged[what] = true
 			}
 		}
 	case e.F == history.FClaim:
@@ -196,7 +196,7 @@ func (s *state) apply(e history.Event) (m moment, relevant bool) {
 		}
 		m.kind, m.term = claims, c.Term
 		s.leads[e.Node] = c.Term
-		s.told[leaders] = true
+		s.logged[leaders] = true
 		return m, true
 	case e.F == history.FStatus:
 		var st history.Status
@@ -206,29 +206,29 @@ func (s *state) apply(e history.Event) (m moment, relevant bool) {
 			delete(s.leads, e.Node)
 		case len(s.claimed) == 0: // the target has no terms
 			s.leads[e.Node] = max(1, st.Term)
-			s.told[leaders] = true
+			s.logged[leaders] = true
 			m.kind = reportsLeader
 			return m, true
 		}
 	case e.F == history.FExit:
 		delete(s.leads, e.Node)
-	case e.F == history.FTold:
-		var t history.Told
+	case e.F == history.FStep:
+		var t history.Step
 		if json.Unmarshal(e.Value, &t) != nil {
 			return m, false
 		}
 		m.kind, m.term, m.what = logs, t.Term, t.What
 		switch t.What {
-		case history.ToldCandidate:
+		case history.StepCandidate:
 			if !slices.Contains(s.candidates[t.Term], e.Node) {
 				s.candidates[t.Term] = append(s.candidates[t.Term], e.Node)
 			}
 			delete(s.leads, e.Node)
-		case history.ToldFollower:
+		case history.StepFollower:
 			delete(s.leads, e.Node)
-		case history.ToldVote:
+		case history.StepVote:
 			s.votes[e.Node] = t.Term
-		case history.ToldSendsSnapshot:
+		case history.StepSendsSnapshot:
 			s.sending[e.Node] = e.At
 		}
 		return m, true
@@ -260,14 +260,14 @@ func (s *state) fault(e history.Event, m moment) (moment, bool) {
 	}
 	f := s.faults[v.ID]
 	switch {
-	case e.F != history.FHeal && e.Kind == history.Invoke && v.Takes != nil:
+	case e.F != history.FHeal && e.Kind == history.Invoke && v.DeclaredImpact != nil:
 		var what struct {
 			Deeds []struct {
 				Kind string `json:"deed"`
 			} `json:"deeds"`
 		}
 		_ = json.Unmarshal(v.Fault, &what) // a fault without known actions matches no goal
-		f = &fault{impact: *v.Takes, began: e.At, led: make(map[string]uint64), writes: len(s.writes)}
+		f = &fault{impact: *v.DeclaredImpact, began: e.At, led: make(map[string]uint64), writes: len(s.writes)}
 		for _, d := range what.Deeds {
 			f.actions = append(f.actions, d.Kind)
 		}
@@ -306,7 +306,7 @@ func (s *state) after(m moment) {
 		}
 		s.top = max(s.top, m.term)
 	case logs:
-		if m.what == history.ToldInstalledSnapshot {
+		if m.what == history.StepInstalledSnapshot {
 			clear(s.sending)
 		}
 	case injected, healed:

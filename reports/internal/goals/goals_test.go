@@ -22,7 +22,7 @@ func play(t *testing.T, script string) *tracker {
 		tracker.see(history.Event{At: time.Duration(at) * time.Millisecond, Process: process, Kind: kind, F: f, Node: node, Value: b})
 	}
 	add(0, history.Controller, history.Note, history.FTest, "", history.Test{
-		Nodes: []string{"n1", "n2", "n3"}, Tells: []string{history.ToldVote}, Timing: &history.Timing{Election: 150 * time.Millisecond},
+		Nodes: []string{"n1", "n2", "n3"}, StepKinds: []string{history.StepVote}, Timing: &history.Timing{Election: 150 * time.Millisecond},
 		Operations: []string{"range", "read", "write"}, Reads: []string{"range", "read"},
 	})
 	names := map[int]string{}
@@ -44,24 +44,24 @@ func play(t *testing.T, script string) *tracker {
 			add(at, history.Observer, history.Note, history.FStatus, words[1], history.Status{Role: "leader", Vague: true})
 		case "follows":
 			add(at, history.Observer, history.Note, history.FStatus, words[1], history.Status{Role: "follower", Term: 1})
-		case history.ToldCandidate, history.ToldVote, history.ToldFollower, history.ToldSendsSnapshot, history.ToldInstalledSnapshot:
-			add(at, history.Observer, history.Note, history.FTold, words[1], history.Told{What: words[2], Term: uint64(n)})
+		case history.StepCandidate, history.StepVote, history.StepFollower, history.StepSendsSnapshot, history.StepInstalledSnapshot:
+			add(at, history.Observer, history.Note, history.FStep, words[1], history.Step{What: words[2], Term: uint64(n)})
 		case "writes", "reads", "ranges":
 			add(at, n, history.Invoke, strings.TrimSuffix(words[2], "s"), words[1], nil)
 		case "doubts":
 			add(at, n, history.Info, "write", words[1], nil)
 		case "kill", "pause", "cut", "slow", "move-leader", "lose-power": // id word
 			_, _ = fmt.Sscan(words[1], &n)
-			v := history.FaultEvent{ID: n, Takes: &history.Impact{}, Fault: json.RawMessage(`{"deeds":[{"deed":"` + words[2] + `"}]}`)}
+			v := history.FaultEvent{ID: n, DeclaredImpact: &history.Impact{}, Fault: json.RawMessage(`{"deeds":[{"deed":"` + words[2] + `"}]}`)}
 			for _, who := range words[3:] {
 				from, to, link := strings.Cut(who, ">")
 				switch {
 				case link && words[2] == "slow":
-					v.Takes.Slow = append(v.Takes.Slow, history.Link{From: from, To: to})
+					v.DeclaredImpact.Slow = append(v.DeclaredImpact.Slow, history.Link{From: from, To: to})
 				case link:
-					v.Takes.Cut = append(v.Takes.Cut, history.Link{From: from, To: to})
+					v.DeclaredImpact.Cut = append(v.DeclaredImpact.Cut, history.Link{From: from, To: to})
 				default:
-					v.Takes.Down = append(v.Takes.Down, who)
+					v.DeclaredImpact.Down = append(v.DeclaredImpact.Down, who)
 				}
 			}
 			names[n] = words[2]

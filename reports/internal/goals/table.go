@@ -7,11 +7,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// leaders is the value of [Waypoint].Needs for goals that need claims or statuses of leaders.
+// leaders is the value of [goal].Needs for goals that need claims or statuses of leaders.
 const leaders = "leaders"
 
 // all are the coverage goals. Their names are stored in results.
-var all = []Waypoint{
+var all = []goal{
 	{Name: "a leader killed with writes in flight", Needs: leaders, met: func(_ *state, m moment) bool {
 		return m.kind == injected && m.fault.kills() && m.fault.hitsLeader() && m.fault.writes > 0
 	}},
@@ -50,19 +50,19 @@ var all = []Waypoint{
 	{Name: "leadership handed over with writes in flight", Needs: leaders, met: func(_ *state, m moment) bool {
 		return m.kind == injected && m.fault.does("move-leader") && m.fault.writes > 0
 	}},
-	{Name: "two candidates in one term", Needs: history.ToldCandidate, met: func(s *state, m moment) bool {
-		return m.kind == logs && m.what == history.ToldCandidate && len(s.candidates[m.term]) == 2
+	{Name: "two candidates in one term", Needs: history.StepCandidate, met: func(s *state, m moment) bool {
+		return m.kind == logs && m.what == history.StepCandidate && len(s.candidates[m.term]) == 2
 	}},
-	{Name: "a term that nobody won", Needs: history.ToldCandidate, met: func(s *state, m moment) bool {
+	{Name: "a term that nobody won", Needs: history.StepCandidate, met: func(s *state, m moment) bool {
 		_, won := s.claimed[m.term-1]
 		return m.kind == claims && s.claimed[m.term] == "" && !won && len(s.candidates[m.term-1]) > 0
 	}},
-	{Name: "a voter killed in the term of its vote", Needs: history.ToldVote, met: func(s *state, m moment) bool {
+	{Name: "a voter killed in the term of its vote", Needs: history.StepVote, met: func(s *state, m moment) bool {
 		return m.kind == injected && m.fault.kills() && slices.ContainsFunc(m.fault.impact.Down, func(n string) bool {
 			return s.votes[n] > 0 && s.votes[n] >= s.top && m.at-m.fault.began < s.election
 		})
 	}},
-	{Name: "a voter restarted before its term had a leader", Needs: history.ToldVote, met: func(s *state, m moment) bool {
+	{Name: "a voter restarted before its term had a leader", Needs: history.StepVote, met: func(s *state, m moment) bool {
 		return m.kind == healed && m.fault.kills() && slices.ContainsFunc(m.fault.impact.Down, func(n string) bool {
 			return s.votes[n] > s.top
 		})
@@ -96,10 +96,10 @@ var all = []Waypoint{
 	{Name: "three terms within a second", Needs: leaders, met: func(s *state, m moment) bool {
 		return m.kind == claims && s.claimed[m.term] == "" && len(s.terms) >= 2 && m.at-s.terms[len(s.terms)-2] < time.Second
 	}},
-	{Name: "a follower that needed a snapshot", Needs: history.ToldInstalledSnapshot, met: func(_ *state, m moment) bool {
-		return m.kind == logs && m.what == history.ToldInstalledSnapshot
+	{Name: "a follower that needed a snapshot", Needs: history.StepInstalledSnapshot, met: func(_ *state, m moment) bool {
+		return m.kind == logs && m.what == history.StepInstalledSnapshot
 	}},
-	{Name: "a snapshot cut short", Needs: history.ToldSendsSnapshot, met: func(s *state, m moment) bool {
+	{Name: "a snapshot cut short", Needs: history.StepSendsSnapshot, met: func(s *state, m moment) bool {
 		if m.kind != injected {
 			return false
 		}

@@ -28,7 +28,7 @@ func (g Group) Place() string {
 //
 // A dump does not say who holds a lock. But only one goroutine can be past a lock, while all others queue up before it,
 // so the rarest blocked stacks come first. Of the others the commonest do, because requests pile up where they hang.
-func Groups(hangs []history.Said[history.Hang]) []Group {
+func Groups(hangs []history.Observed[history.Hang]) []Group {
 	var all []Group
 	positions := map[string]int{}
 	for _, h := range hangs {

@@ -14,7 +14,7 @@ func TestLikelyCausesComeFirst(t *testing.T) {
 		return history.Stack{Count: count, Blocked: blocked, Frames: []history.Frame{{Func: function}}}
 	}
 	var got []string
-	for _, g := range Groups([]history.Said[history.Hang]{
+	for _, g := range Groups([]history.Observed[history.Hang]{
 		{Node: "n1", What: history.Hang{Stacks: []history.Stack{stack("contended", 1, true), stack("generator", 1, true), stack("idle", 90, false)}}},
 		{Node: "n2", What: history.Hang{Unresponsive: true, Stacks: []history.Stack{
 			stack("generator", 1, true), stack("queue", 40, true), stack("holder", 1, true), stack("idle", 80, false), stack("timer", 1, false), stack("requests", 9, false),
@@ -34,7 +34,7 @@ func TestAFewUnansweredStacksPrecedeTheBlockedOnes(t *testing.T) {
 		stacks = append(stacks, history.Stack{Count: 1 + i, Unanswered: true, Frames: []history.Frame{{Func: function}}})
 	}
 	var got []string
-	for _, g := range Groups([]history.Said[history.Hang]{{Node: "n1", What: history.Hang{Stacks: stacks}}}) {
+	for _, g := range Groups([]history.Observed[history.Hang]{{Node: "n1", What: history.Hang{Stacks: stacks}}}) {
 		got = append(got, g.Frames[0].Func)
 	}
 	require.Equal(t, []string{"range", "put", "txn", "holder", "idle", "compact"}, got)

@@ -66,7 +66,7 @@ func State(t history.Impact, node string) string {
 // Until returns when a fault ended, or [history.Never]. A pause ends when its heal begins, because the node may answer
 // from then on. A stall may end by itself.
 func Until(f history.Fault) time.Duration {
-	endsAtHealing := len(f.Took.Paused) > 0 || f.Early > 0
+	endsAtHealing := len(f.Impact.Paused) > 0 || f.Early > 0
 	if endsAtHealing && f.Healed != history.Never && f.Healing > f.InForce {
 		return f.Healing
 	}

@@ -40,6 +40,6 @@ func Removals(notes *history.Notes) (all []Removal) {
 // replacing reports whether sunder itself may have removed a node at some time.
 func replacing(notes *history.Notes, node string, at time.Duration) bool {
 	return !slices.Contains(notes.MembersAt(at), node) || slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
-		return f.Began <= at && at <= f.Healed && slices.Contains(f.Took.Erased, node)
+		return f.Began <= at && at <= f.Healed && slices.Contains(f.Impact.Erased, node)
 	})
 }

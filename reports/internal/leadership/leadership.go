@@ -94,8 +94,8 @@ func observations(notes *history.Notes) (all []observation) {
 			vague: s.What.Vague && len(notes.Claims) > 0,
 		})
 	}
-	for _, t := range notes.Told {
-		if t.What.What == history.ToldFollower {
+	for _, t := range notes.LoggedSteps {
+		if t.What.What == history.StepFollower {
 			all = append(all, observation{index: t.Index, at: t.At, node: t.Node, term: t.What.Term, step: true})
 		}
 	}
@@ -103,7 +103,7 @@ func observations(notes *history.Notes) (all []observation) {
 		all = append(all, observation{index: e.Index, at: e.At, node: e.Node})
 	}
 	for _, f := range notes.Faults {
-		for _, n := range f.Took.Killed {
+		for _, n := range f.Impact.Killed {
 			all = append(all, observation{index: f.Index, at: f.Since(), node: n})
 		}
 	}

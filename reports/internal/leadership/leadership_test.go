@@ -11,19 +11,19 @@ import (
 
 // n1 wins term 1 at time 1, and n2 term 2 at time 10.
 func TestTheEndOfAReign(t *testing.T) {
-	told := func(at time.Duration, term uint64) []history.Said[history.Told] {
-		return []history.Said[history.Told]{{At: at, Node: "n1", What: history.Told{What: history.ToldFollower, Term: term}}}
+	logged := func(at time.Duration, term uint64) []history.Observed[history.Step] {
+		return []history.Observed[history.Step]{{At: at, Node: "n1", What: history.Step{What: history.StepFollower, Term: term}}}
 	}
-	stillLeads := []history.Said[history.Status]{{At: 15, Node: "n1", What: history.Status{Role: "leader", Term: 1, Vague: true}}}
+	stillLeads := []history.Observed[history.Status]{{At: 15, Node: "n1", What: history.Status{Role: "leader", Term: 1, Vague: true}}}
 	for name, c := range map[string]struct {
 		notes       *history.Notes
 		claimed, to time.Duration
 	}{
-		"it logs that it steps down": {&history.Notes{Told: told(9, 2)}, 9, 9},
+		"it logs that it steps down": {&history.Notes{LoggedSteps: logged(9, 2)}, 9, 9},
 		"it is not heard of":         {&history.Notes{}, 10, history.Never},
-		"it still claims to lead":    {&history.Notes{Statuses: stillLeads, Told: told(20, 0)}, 15, 20},
+		"it still claims to lead":    {&history.Notes{Statuses: stillLeads, LoggedSteps: logged(20, 0)}, 15, 20},
 	} {
-		c.notes.Claims = []history.Said[history.Claim]{
+		c.notes.Claims = []history.Observed[history.Claim]{
 			{At: 1, Node: "n1", What: history.Claim{Term: 1}}, {At: 10, Node: "n2", What: history.Claim{Term: 2}},
 		}
 		require.Equal(t, []Reign{

@@ -165,7 +165,7 @@ func (b *bridge) runProgram(ctx context.Context, out io.Writer) error {
 			case <-feeding.Done():
 				return
 			case text := <-b.input.lines:
-				b.input.took(text)
+				b.input.markTaken(text)
 				if _, err := input.Write(text); err != nil {
 					return // the program has exited or is being stopped
 				}
@@ -264,7 +264,7 @@ func (b *bridge) carry(ctx context.Context, addr string, queue *queue) error {
 			conn, gone = nil, nil
 			continue
 		case text = <-queue.lines:
-			queue.took(text)
+			queue.markTaken(text)
 		}
 		if conn == nil && time.Now().After(retry) {
 			fresh, err := peerconn.Dial(ctx, addr, time.Second)
@@ -324,9 +324,9 @@ func (b *bridge) initialize(ctx context.Context) error {
 	for i, node := range nodes {
 		nodes[i] = programName(node)
 	}
-	said, err := b.ask(ctx, client, 1, body{Type: "init", NodeID: b.self, NodeIDs: nodes})
-	if err == nil && said.Type != "init_ok" {
-		err = fmt.Errorf("the program answered init with %.40q: %s", said.Type, foreign.Printable(said.Text, 200))
+	reported, err := b.ask(ctx, client, 1, body{Type: "init", NodeID: b.self, NodeIDs: nodes})
+	if err == nil && reported.Type != "init_ok" {
+		err = fmt.Errorf("the program answered init with %.40q: %s", reported.Type, foreign.Printable(reported.Text, 200))
 	}
 	if err != nil {
 		return err

@@ -103,7 +103,7 @@ func runProgram(mode string) {
 var portsUsed atomic.Int32
 
 // cluster runs three bridges until the test ends.
-func cluster(t *testing.T, mode string) (clients map[string]string, said *log, wait func() error) {
+func cluster(t *testing.T, mode string) (clients map[string]string, reported *log, wait func() error) {
 	program, err := os.Executable()
 	require.NoError(t, err)
 	// Any socket on the machine could take an ephemeral port before the bridge binds it. These ports are below that
@@ -118,7 +118,7 @@ func cluster(t *testing.T, mode string) (clients map[string]string, said *log, w
 		t.Fatal("no port is free")
 		return ""
 	}
-	peers, clients, said := map[string]string{}, map[string]string{}, &log{}
+	peers, clients, reported := map[string]string{}, map[string]string{}, &log{}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		peers[name], clients[name] = free(), free()
 	}
@@ -126,12 +126,12 @@ func cluster(t *testing.T, mode string) (clients map[string]string, said *log, w
 	group, ctx := errgroup.WithContext(ctx)
 	for name := range peers {
 		group.Go(func() error {
-			return Serve(ctx, Config{Node: name, Peers: peers, Client: clients[name], Command: []string{program, "node", mode}}, said)
+			return Serve(ctx, Config{Node: name, Peers: peers, Client: clients[name], Command: []string{program, "node", mode}}, reported)
 		})
 	}
 	wait = sync.OnceValue(group.Wait)
 	t.Cleanup(func() { cancel(); _ = wait() })
-	return clients, said, wait
+	return clients, reported, wait
 }
 
 // log collects the output of bridges and programs.
@@ -168,7 +168,7 @@ func request(t *testing.T, timeout time.Duration, method, url, text string) (int
 }
 
 func TestBridges(t *testing.T) {
-	clients, said, wait := cluster(t, "right")
+	clients, reported, wait := cluster(t, "right")
 	awaitReady(t, clients)
 	url := "http://" + clients["n1"] + "/kv/"
 	code, answer := request(t, 5*time.Second, "GET", url+"8", "")
@@ -181,8 +181,8 @@ func TestBridges(t *testing.T) {
 	code, answer = request(t, 5*time.Second, "GET", url+"0", "")
 	require.Equal(t, 200, code)
 	require.Equal(t, `"there is no no-kv here"`, answer, "services that there are none of")
-	require.Contains(t, said.String(), "a word to the log")
-	require.Contains(t, said.String(), "invalid message")
+	require.Contains(t, reported.String(), "a word to the log")
+	require.Contains(t, reported.String(), "invalid message")
 
 	code, _ = request(t, 5*time.Second, "GET", url+"80", "")
 	require.Equal(t, 404, code, "null is not allowed")
@@ -261,7 +261,7 @@ func TestAQueueIsBoundedInBytes(t *testing.T) {
 		q.offer(text)
 	}
 	require.Len(t, q.lines, maxLine/len(text))
-	q.took(<-q.lines)
+	q.markTaken(<-q.lines)
 	q.offer(text)
 	require.Len(t, q.lines, maxLine/len(text))
 }

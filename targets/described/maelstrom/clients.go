@@ -64,8 +64,8 @@ func (b *bridge) ask(ctx context.Context, client string, id int, asked body) (bo
 		return body{}, ctx.Err()
 	}
 	select {
-	case said := <-answer:
-		return said, nil
+	case reported := <-answer:
+		return reported, nil
 	case <-ctx.Done():
 		return body{}, ctx.Err()
 	}
@@ -73,17 +73,17 @@ func (b *bridge) ask(ctx context.Context, client string, id int, asked body) (bo
 
 // reply delivers a reply to its request, if that is still waiting.
 func (b *bridge) reply(client string, text json.RawMessage) {
-	var said body
-	if err := json.Unmarshal(text, &said); err != nil {
+	var reported body
+	if err := json.Unmarshal(text, &reported); err != nil {
 		b.log.Error("invalid response", "err", err, "answer", fmt.Sprintf("%.200q", text))
 		return // the outcome stays unknown
 	}
-	c := call{client, said.InReplyTo}
+	c := call{client, reported.InReplyTo}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if answer, ok := b.waiting[c]; ok {
 		delete(b.waiting, c) // ignore duplicate replies
-		answer <- said
+		answer <- reported
 	}
 }
 
@@ -155,31 +155,31 @@ func (b *bridge) serve(ctx context.Context, r kvserver.Request) kvserver.Respons
 	}[r.Op]
 	client := ctx.Value(sessionKey{}).(*session)
 	client.calls++
-	said, err := b.ask(ctx, client.name, client.calls, asked)
-	read, failed := r.Op == kvserver.Get, said.Type == "error"
+	reported, err := b.ask(ctx, client.name, client.calls, asked)
+	read, failed := r.Op == kvserver.Get, reported.Type == "error"
 	switch {
 	case err != nil:
 		return kvserver.Indeterminate(err.Error())
-	case failed && said.Code == codeKeyDoesNotExist && (read || r.Op == kvserver.CAS),
-		failed && said.Code == codePreconditionFailed && r.Op == kvserver.CAS:
+	case failed && reported.Code == codeKeyDoesNotExist && (read || r.Op == kvserver.CAS),
+		failed && reported.Code == codePreconditionFailed && r.Op == kvserver.CAS:
 		return kvserver.Result(r.Op, false, kvhttp.Reply{})
-	case failed && definite[said.Code]:
-		return kvserver.Refused(fmt.Sprintf("error %d: %s", said.Code, said.Text))
+	case failed && definite[reported.Code]:
+		return kvserver.Refused(fmt.Sprintf("error %d: %s", reported.Code, reported.Text))
 	case failed:
-		return kvserver.Indeterminate(fmt.Sprintf("error %d: %s", said.Code, said.Text))
-	case said.Type != asked.Type+"_ok":
-		why := fmt.Sprintf("the program answered a %s with %.40q", asked.Type, said.Type)
+		return kvserver.Indeterminate(fmt.Sprintf("error %d: %s", reported.Code, reported.Text))
+	case reported.Type != asked.Type+"_ok":
+		why := fmt.Sprintf("the program answered a %s with %.40q", asked.Type, reported.Type)
 		return kvserver.Error(http.StatusBadGateway, why)
-	case read && len(said.Value) == 0:
+	case read && len(reported.Value) == 0:
 		return kvserver.Error(http.StatusBadGateway, "the program answered a read without a value")
-	case read && string(said.Value) == "null": // some programs report an absent key this way
+	case read && string(reported.Value) == "null": // some programs report an absent key this way
 		return kvserver.Result(r.Op, false, kvhttp.Reply{})
 	case read:
-		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(said.Value))})
-	case r.Op == kvserver.Txn && len(said.Txn) == 0:
+		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(reported.Value))})
+	case r.Op == kvserver.Txn && len(reported.Txn) == 0:
 		return kvserver.Error(http.StatusBadGateway, "the program answered a txn without the field txn")
 	case r.Op == kvserver.Txn:
-		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(said.Txn))})
+		return kvserver.Result(r.Op, true, kvhttp.Reply{Value: new(string(reported.Txn))})
 	}
 	return kvserver.Response{Code: http.StatusOK}
 }

@@ -23,7 +23,7 @@ func (q *queue) offer(text []byte) {
 		default:
 		}
 	}
-	q.took(text)
+	q.markTaken(text)
 }
 
-func (q *queue) took(text []byte) { q.bytes.Add(-int64(len(text))) }
+func (q *queue) markTaken(text []byte) { q.bytes.Add(-int64(len(text))) }

@@ -28,7 +28,7 @@ func (b *bridge) serveHub(w http.ResponseWriter, r *http.Request) {
 		case <-ctx.Done():
 			return
 		case text := <-b.services.lines:
-			b.services.took(text)
+			b.services.markTaken(text)
 			_, err = conn.Write(text)
 		}
 	}

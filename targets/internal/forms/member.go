@@ -32,9 +32,9 @@ type member struct {
 	// hasPastedSpace says that a word of some command has a no-break space, which may have hidden the server.
 	hasPastedSpace bool
 	// gaps are warnings about what the files lack. They matter only if the server starts after them.
-	gaps  []string
-	said  map[string]bool
-	depth int
+	gaps      []string
+	mentioned map[string]bool
+	depth     int
 }
 
 // A call is one start of the program.
@@ -69,15 +69,15 @@ func (r *reader) newMember() *member {
 		used:       map[string]bool{},
 		running:    map[string]bool{},
 		standIns:   map[string][]File{},
-		said:       map[string]bool{},
+		mentioned:  map[string]bool{},
 	}
 }
 
 // isNew keeps a message from being repeated, as for each round of a loop.
 func (m *member) isNew(message string) bool {
-	said := m.said[message]
-	m.said[message] = true
-	return !said
+	reported := m.mentioned[message]
+	m.mentioned[message] = true
+	return !reported
 }
 
 func (m *member) problem(format string, args ...any) {

@@ -17,7 +17,7 @@ type Logs struct {
 	added, removed, members *regexp.Regexp
 }
 
-// A loggedStep is the message for a value of [history.Told].What. Its last group, if it has one, is the term. A
+// A loggedStep is the message for a value of [history.Step].What. Its last group, if it has one, is the term. A
 // group before that is the ID of the candidate.
 type loggedStep struct {
 	what    string
@@ -31,11 +31,11 @@ const termField = `.*?[\s"]term"?[=:] ?(\d+)`
 var HashicorpRaftLogs = &Logs{
 	Claim: regexp.MustCompile(`election won` + termField),
 	steps: []loggedStep{
-		{history.ToldStarted, regexp.MustCompile(`[Ii]nitial configuration`)},
-		{history.ToldCandidate, regexp.MustCompile(`pre-vote successful, starting election` + termField)},
-		{history.ToldFollower, regexp.MustCompile(`entering [Ff]ollower state`)},
-		{history.ToldSendsSnapshot, regexp.MustCompile(`installing snapshot on`)},
-		{history.ToldInstalledSnapshot, regexp.MustCompile(`Installed remote snapshot`)},
+		{history.StepStarted, regexp.MustCompile(`[Ii]nitial configuration`)},
+		{history.StepCandidate, regexp.MustCompile(`pre-vote successful, starting election` + termField)},
+		{history.StepFollower, regexp.MustCompile(`entering [Ff]ollower state`)},
+		{history.StepSendsSnapshot, regexp.MustCompile(`installing snapshot on`)},
+		{history.StepInstalledSnapshot, regexp.MustCompile(`Installed remote snapshot`)},
 	},
 	added:   regexp.MustCompile(`[Aa]dded peer.*starting replication`),
 	removed: regexp.MustCompile(`[Rr]emoved (peer.*stopping replication|ourself)`),
@@ -45,17 +45,17 @@ var HashicorpRaftLogs = &Logs{
 var EtcdRaftLogs = &Logs{
 	Claim: regexp.MustCompile(`[0-9a-f] became leader at term (\d+)`),
 	steps: []loggedStep{
-		{history.ToldStarted, regexp.MustCompile(`newRaft [0-9a-f]+ \[peers: `)},
-		{history.ToldCandidate, regexp.MustCompile(`([0-9a-f]{1,16}) became candidate at term (\d+)`)},
-		{history.ToldFollower, regexp.MustCompile(` became follower at term (\d+)`)},
-		{history.ToldVote, regexp.MustCompile(`\] cast MsgVote for ([0-9a-f]{1,16}) \[.*\] at term (\d+)`)},
-		{history.ToldInstalledSnapshot, regexp.MustCompile(`\] restored snapshot \[index: `)},
+		{history.StepStarted, regexp.MustCompile(`newRaft [0-9a-f]+ \[peers: `)},
+		{history.StepCandidate, regexp.MustCompile(`([0-9a-f]{1,16}) became candidate at term (\d+)`)},
+		{history.StepFollower, regexp.MustCompile(` became follower at term (\d+)`)},
+		{history.StepVote, regexp.MustCompile(`\] cast MsgVote for ([0-9a-f]{1,16}) \[.*\] at term (\d+)`)},
+		{history.StepInstalledSnapshot, regexp.MustCompile(`\] restored snapshot \[index: `)},
 	},
 	members: regexp.MustCompile(`switched to configuration voters=\(([\d ]*)\)(?: learners=\(([\d ]*)\))?`),
 }
 
-// Tells is target.StepParser.Tells. A nil l tells nothing.
-func (l *Logs) Tells() (all []string) {
+// StepKinds is target.StepParser.StepKinds. A nil l tells nothing.
+func (l *Logs) StepKinds() (all []string) {
 	if l == nil {
 		return nil
 	}
@@ -65,10 +65,10 @@ func (l *Logs) Tells() (all []string) {
 	return all
 }
 
-// Tell is target.StepParser.Tell.
-func (l *Logs) Tell(line []byte) (told history.Told, ok bool) {
+// ParseStep is target.StepParser.ParseStep.
+func (l *Logs) ParseStep(line []byte) (logged history.Step, ok bool) {
 	if l == nil {
-		return told, false
+		return logged, false
 	}
 	for _, step := range l.steps {
 		groups := step.message.FindSubmatch(line)
@@ -76,15 +76,15 @@ func (l *Logs) Tell(line []byte) (told history.Told, ok bool) {
 			continue
 		}
 		if len(groups) > 1 {
-			told.Term, _ = strconv.ParseUint(string(groups[len(groups)-1]), 10, 64) // it fails only on overflow
+			logged.Term, _ = strconv.ParseUint(string(groups[len(groups)-1]), 10, 64) // it fails only on overflow
 		}
 		if len(groups) > 2 {
-			told.CandidateID = string(groups[1])
+			logged.CandidateID = string(groups[1])
 		}
-		told.What = step.what
-		return told, true
+		logged.What = step.what
+		return logged, true
 	}
-	return told, false
+	return logged, false
 }
 
 // MembersAfter is target.RequestRelay.MembersAfter.

@@ -30,34 +30,34 @@ func TestClaims(t *testing.T) {
 }
 
 func TestSteps(t *testing.T) {
-	for logs, lines := range map[*Logs]map[string]history.Told{
+	for logs, lines := range map[*Logs]map[string]history.Step{
 		HashicorpRaftLogs: {
-			"raft: initial configuration: index=0 servers=[]":                 {What: history.ToldStarted},
-			"raft: pre-vote successful, starting election: term=2 tally=1":    {What: history.ToldCandidate, Term: 2},
-			`raft: entering follower state: follower="Node at 10.0.0.1:7001"`: {What: history.ToldFollower},
-			"raft: installing snapshot on: peer=n3 id=7-8787-17989 size=782":  {What: history.ToldSendsSnapshot},
-			"raft: Installed remote snapshot":                                 {What: history.ToldInstalledSnapshot},
+			"raft: initial configuration: index=0 servers=[]":                 {What: history.StepStarted},
+			"raft: pre-vote successful, starting election: term=2 tally=1":    {What: history.StepCandidate, Term: 2},
+			`raft: entering follower state: follower="Node at 10.0.0.1:7001"`: {What: history.StepFollower},
+			"raft: installing snapshot on: peer=n3 id=7-8787-17989 size=782":  {What: history.StepSendsSnapshot},
+			"raft: Installed remote snapshot":                                 {What: history.StepInstalledSnapshot},
 			"raft: entering candidate state: term=3":                          {},
 		},
 		EtcdRaftLogs: {
-			"INFO: newRaft 1 [peers: [1,2,3], term: 0, commit: 1]": {What: history.ToldStarted},
-			"INFO: 1 became candidate at term 2":                   {What: history.ToldCandidate, Term: 2, CandidateID: "1"},
-			`{"msg":"12c became candidate at term 3"}`:             {What: history.ToldCandidate, Term: 3, CandidateID: "12c"},
+			"INFO: newRaft 1 [peers: [1,2,3], term: 0, commit: 1]": {What: history.StepStarted},
+			"INFO: 1 became candidate at term 2":                   {What: history.StepCandidate, Term: 2, CandidateID: "1"},
+			`{"msg":"12c became candidate at term 3"}`:             {What: history.StepCandidate, Term: 3, CandidateID: "12c"},
 			"INFO: 1 became pre-candidate at term 1":               {},
-			"INFO: 2 became follower at term 2":                    {What: history.ToldFollower, Term: 2},
+			"INFO: 2 became follower at term 2":                    {What: history.StepFollower, Term: 2},
 
 			"2 [logterm: 1, index: 1, vote: 0] cast MsgVote for 1 [logterm: 1, index: 1] at term 2": {
-				What: history.ToldVote, Term: 2, CandidateID: "1",
+				What: history.StepVote, Term: 2, CandidateID: "1",
 			},
 			"3 [commit: 900, lastindex: 900, lastterm: 2] restored snapshot [index: 900, term: 2]": {
-				What: history.ToldInstalledSnapshot,
+				What: history.StepInstalledSnapshot,
 			},
 		},
 		nil: {"raft: Installed remote snapshot": {}},
 	} {
 		for line, want := range lines {
-			told, ok := logs.Tell([]byte(line))
-			require.Equal(t, want, told, line)
+			step, ok := logs.ParseStep([]byte(line))
+			require.Equal(t, want, step, line)
 			require.Equal(t, want.What != "", ok, line)
 		}
 	}

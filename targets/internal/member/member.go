@@ -91,12 +91,12 @@ type Answer struct {
 // Outcome is the result of a request.
 type Outcome string
 
-// The outcomes. InDoubt means that the request may or may not take effect.
+// The outcomes. Indeterminate means that the request may or may not take effect.
 const (
-	OK       Outcome = "ok"
-	Mismatch Outcome = "mismatch" // a CAS found another value
-	Refused  Outcome = "refused"  // the request did not and never will take effect
-	InDoubt  Outcome = "in doubt"
+	OK            Outcome = "ok"
+	Mismatch      Outcome = "mismatch" // a CAS found another value
+	Refused       Outcome = "refused"  // the request did not and never will take effect
+	Indeterminate Outcome = "in doubt"
 )
 
 // Status is the state that a member reports.

@@ -108,7 +108,7 @@ func TestServe(t *testing.T) {
 	require.Equal(t, "n2 2", *refusal.Found)
 	_, err = c.Write(ctx, "x", string(Refused))
 	require.ErrorIs(t, err, target.ErrNotApplied)
-	_, err = c.Write(ctx, "x", string(InDoubt))
+	_, err = c.Write(ctx, "x", string(Indeterminate))
 	require.ErrorContains(t, err, "504")
 	require.NotErrorIs(t, err, target.ErrNotApplied)
 	code, err = c.Do(ctx, http.MethodPut, "/kv/x", 7, &s)

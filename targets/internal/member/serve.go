@@ -133,8 +133,8 @@ func (m *running) more(e Effects) Effects {
 	return e
 }
 
-// tell passes an event to the loop. It reports false if ctx is done or the member stops first.
-func (m *running) tell(ctx context.Context, event func() Effects) bool {
+// notify passes an event to the loop. It reports false if ctx is done or the member stops first.
+func (m *running) notify(ctx context.Context, event func() Effects) bool {
 	select {
 	case m.events <- event:
 		return true
@@ -183,7 +183,7 @@ func (m *running) ask(ctx context.Context, r Request) Answer {
 		delete(m.waiting, r.ID)
 		m.mu.Unlock()
 	}()
-	if !m.tell(ctx, func() Effects {
+	if !m.notify(ctx, func() Effects {
 		if ctx.Err() != nil {
 			return Effects{} // the client has given up, so shed the load
 		}
@@ -197,14 +197,14 @@ func (m *running) ask(ctx context.Context, r Request) Answer {
 	case <-ctx.Done():
 	case <-m.ctx.Done():
 	}
-	return Answer{Outcome: InDoubt, Why: "no answer in time: the request may or may not take effect"}
+	return Answer{Outcome: Indeterminate, Why: "no answer in time: the request may or may not take effect"}
 }
 
 func (m *running) handler() http.Handler {
 	mux := kvserver.NewMux(kvserver.JSON, m.serve, kvserver.CAS)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, r *http.Request) {
 		status := make(chan Status, 1)
-		if m.tell(r.Context(), func() Effects { status <- m.core.Status(); return Effects{} }) {
+		if m.notify(r.Context(), func() Effects { status <- m.core.Status(); return Effects{} }) {
 			kvserver.WriteJSON(w, http.StatusOK, <-status)
 			return
 		}

@@ -18,7 +18,7 @@ func TestAbandonedRequestsAreDropped(t *testing.T) {
 	go func() { answers <- m.ask(ctx, Request{Op: Put, Value: string(OK)}) }()
 	event := <-m.events
 	cancel()
-	require.Equal(t, InDoubt, (<-answers).Outcome)
+	require.Equal(t, Indeterminate, (<-answers).Outcome)
 	require.Equal(t, Effects{}, event())
 	require.Zero(t, core.Asked)
 

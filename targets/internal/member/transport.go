@@ -48,7 +48,7 @@ func (m *running) accept(l net.Listener) {
 				if json.Unmarshal(lines.Bytes(), &e) != nil {
 					return // the sender will reconnect
 				}
-				if !m.tell(m.ctx, func() Effects { return m.core.Receive(e.From, e.Body) }) {
+				if !m.notify(m.ctx, func() Effects { return m.core.Receive(e.From, e.Body) }) {
 					return
 				}
 			}

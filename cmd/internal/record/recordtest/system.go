@@ -190,9 +190,9 @@ func (r Run) results(accepted []string, cutShort bool) record.Results {
 		s.Complete = []string{"log"}
 	}
 
-	s.Had = &reports.Conditions{Load: time.Minute, Faults: map[string]time.Duration{}, FailedFast: r.FailedFast}
+	s.Conditions = &reports.Conditions{Load: time.Minute, Faults: map[string]time.Duration{}, FailedFast: r.FailedFast}
 	for _, family := range r.Faults {
-		s.Had.Faults[family] = 0
+		s.Conditions.Faults[family] = 0
 	}
 	if r.Episodes > 0 {
 		s.Tolerated = []string{Tolerated}

@@ -85,16 +85,16 @@ type memory struct {
 type kind string
 
 const (
-	prepare kind = "prepare" // phase 1a
-	promise kind = "promise" // phase 1b, with the accepted values
-	refuse  kind = "refuse"  // the acceptor has promised a higher ballot
-	accept  kind = "accept"  // phase 2a
-	took    kind = "took"    // phase 2b
-	alive   kind = "alive"   // a heartbeat, with the number of chosen slots
-	behind  kind = "behind"  // the sender lacks the chosen values from a slot on
-	chosen  kind = "chosen"  // a snapshot of the applied state
-	forward kind = "forward" // a client's command for the leader
-	result  kind = "result"  // the answer to a forwarded command
+	prepare     kind = "prepare" // phase 1a
+	promise     kind = "promise" // phase 1b, with the accepted values
+	refuse      kind = "refuse"  // the acceptor has promised a higher ballot
+	accept      kind = "accept"  // phase 2a
+	acknowledge kind = "took"    // phase 2b
+	alive       kind = "alive"   // a heartbeat, with the number of chosen slots
+	behind      kind = "behind"  // the sender lacks the chosen values from a slot on
+	chosen      kind = "chosen"  // a snapshot of the applied state
+	forward     kind = "forward" // a client's command for the leader
+	result      kind = "result"  // the answer to a forwarded command
 )
 
 type message struct {
@@ -260,7 +260,7 @@ func (p *Paxos) handle(from string, m message) {
 		p.onRefuse(m)
 	case accept:
 		p.onAccept(from, m)
-	case took:
+	case acknowledge:
 		p.onAccepted(from, m)
 	case alive:
 		if m.Ballot >= p.memory.Promised {
@@ -386,7 +386,7 @@ func (p *Paxos) onAccept(from string, m message) {
 	if a := (accepted{m.Ballot, m.Value}); m.Slot >= p.memory.Applied && p.memory.Accepted[m.Slot] != a {
 		p.memory.Accepted[m.Slot], p.changed = a, true
 	}
-	p.reply(from, message{Kind: took, Ballot: m.Ballot, Slot: m.Slot})
+	p.reply(from, message{Kind: acknowledge, Ballot: m.Ballot, Slot: m.Slot})
 }
 
 // follow recognizes a leader. Of the slots that the leader reports as chosen, it learns those that it accepted with the

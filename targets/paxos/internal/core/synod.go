@@ -153,7 +153,7 @@ func (s *Synod) prepare(key string, p *proposal) {
 	if s.now-p.since > patience {
 		a := member.Answer{ID: p.request.ID, Outcome: member.Refused, Why: "no majority promised in time"}
 		if p.sent {
-			a.Outcome = member.InDoubt
+			a.Outcome = member.Indeterminate
 		}
 		s.end(key, a)
 		return
@@ -206,7 +206,7 @@ func (s *Synod) handle(from string, m synodMessage) {
 		s.reply(from, synodMessage{Kind: promise, Key: m.Key, Ballot: m.Ballot, State: a})
 	case m.Kind == accept: // phase 2b
 		s.memory.Keys[m.Key], s.changed = acceptor{Promised: m.Ballot, Ballot: m.Ballot, Value: m.Value}, true
-		s.reply(from, synodMessage{Kind: took, Key: m.Key, Ballot: m.Ballot})
+		s.reply(from, synodMessage{Kind: acknowledge, Key: m.Key, Ballot: m.Ballot})
 	case m.Kind == refuse && ours:
 		s.memory.Round = max(s.memory.Round, uint64(m.State.Promised)/uint64(len(s.names)))
 		p.ballot, p.pause = 0, 1+s.rand.IntN(2+min(p.tried, 8)) // random backoff avoids duelling proposers
@@ -215,7 +215,7 @@ func (s *Synod) handle(from string, m synodMessage) {
 		if len(p.promises) > len(s.names)/2 {
 			s.propose(m.Key, p)
 		}
-	case m.Kind == took && ours && p.acks != nil:
+	case m.Kind == acknowledge && ours && p.acks != nil:
 		p.acks[from] = true
 		if len(p.acks) > len(s.names)/2 {
 			s.end(m.Key, p.answer) // the value is chosen
@@ -238,7 +238,7 @@ func (s *Synod) propose(key string, p *proposal) {
 	switch {
 	case slices.Contains(found.Changes, p.name): // an earlier ballot already made this change
 	case p.sent && len(found.Changes) == maxChanges && !containsAll(found.Changes, p.after):
-		s.end(key, member.Answer{ID: p.request.ID, Outcome: member.InDoubt,
+		s.end(key, member.Answer{ID: p.request.ID, Outcome: member.Indeterminate,
 			Why: "too many later changes to tell whether it took effect"})
 		return
 	case p.request.Op == member.Get || p.request.Op == member.CAS && (!found.There || found.Text != p.request.Old):

@@ -36,7 +36,7 @@ var register = porcupine.Model{
 		case out.Outcome == member.Mismatch:
 			return found == held && held != in.Old, held
 		case in.Op == member.CAS && held != in.Old:
-			return out.Outcome == member.InDoubt, held
+			return out.Outcome == member.Indeterminate, held
 		}
 		return true, in.Value
 	},
@@ -57,7 +57,7 @@ func TestSynodIsARegister(t *testing.T) {
 				a, ok := n.Answers[id]
 				if o := calls[id]; ok && a.Outcome == member.Refused {
 					delete(calls, id)
-				} else if ok && a.Outcome != member.InDoubt {
+				} else if ok && a.Outcome != member.Indeterminate {
 					o.Output, o.Return = a, int64(2*n.Now()+1)
 					calls[id] = o
 					answered++
@@ -99,7 +99,7 @@ func TestSynodIsARegister(t *testing.T) {
 				if o.Input.(member.Request).Op == member.Get {
 					continue
 				}
-				o.Output, o.Return = member.Answer{Outcome: member.InDoubt}, 1<<40
+				o.Output, o.Return = member.Answer{Outcome: member.Indeterminate}, 1<<40
 			}
 			all = append(all, o)
 		}

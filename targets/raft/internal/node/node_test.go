@@ -218,13 +218,13 @@ func TestLeadershipIsLogged(t *testing.T) {
 	require.NoError(t, <-done)
 	for line := range strings.Lines(log.String()) {
 		if strings.Contains(line, "became leader") {
-			var said struct {
+			var decoded struct {
 				Msg, Node string
 				Term      uint64
 			}
-			require.NoError(t, json.Unmarshal([]byte(line), &said))
-			require.Equal(t, "n1", said.Node)
-			require.Equal(t, uint64(1), said.Term)
+			require.NoError(t, json.Unmarshal([]byte(line), &decoded))
+			require.Equal(t, "n1", decoded.Node)
+			require.Equal(t, uint64(1), decoded.Term)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestVariableLoad(t *testing.T) {
-	load, same, other := Tides(7, 40), Tides(7, 40), Tides(8, 40)
+	load, same, other := RandomLoad(7, 40), RandomLoad(7, 40), RandomLoad(8, 40)
 	loads, crowds, differs, full, trickle, idle := map[float64]bool{}, map[workload.Routing]bool{}, false, false, false, false
 	for at := time.Duration(0); at < 5*time.Minute; at += 50 * time.Millisecond {
 		now := load(at)
@@ -27,5 +27,5 @@ func TestVariableLoad(t *testing.T) {
 	require.Greater(t, len(loads), 10)
 	require.Len(t, crowds, 3)
 	require.Zero(t, load(0).Crowd)
-	require.LessOrEqual(t, Tides(1, 2)(0).Clients, 2)
+	require.LessOrEqual(t, RandomLoad(1, 2)(0).Clients, 2)
 }

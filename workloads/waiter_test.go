@@ -31,14 +31,14 @@ func after(call workload.Call, kind history.Kind, answer workload.Answer) worklo
 	return workload.Turn{Last: &workload.Outcome{Call: call, Kind: kind, Answer: answer}}
 }
 
-func TestAStandingWatchAndItsWaker(t *testing.T) {
+func TestALastingWatchAndItsWaker(t *testing.T) {
 	w := &storeMix{}
 	w.newest.Store(7)
-	standing, ok := w.StandingCall(noKV{}, nil, workload.Turn{Worker: 12})
+	waiting, ok := w.WaitingCall(noKV{}, nil, workload.Turn{Worker: 12})
 	require.True(t, ok)
-	require.True(t, standing.Lasting)
+	require.True(t, waiting.Lasting)
 	var op mvcc.Op
-	require.NoError(t, json.Unmarshal(standing.Value, &op))
+	require.NoError(t, json.Unmarshal(waiting.Value, &op))
 	require.Equal(t, mvcc.Watch{Key: "~kw12", From: 8, NoDelete: true, CancelAfter: 1}, *op.Watch)
 
 	for name, tt := range map[string]struct {
@@ -51,7 +51,7 @@ func TestAStandingWatchAndItsWaker(t *testing.T) {
 		"after a failed read": {after(workload.Call{F: list}, history.Fail, workload.Answer{}), list},
 		"after the read":      {after(workload.Call{F: list}, history.OK, workload.Answer{}), ""},
 	} {
-		call, ok := w.WakingCall(standing, tt.turn)
+		call, ok := w.WakingCall(waiting, tt.turn)
 		require.Equal(t, tt.next != "", ok, name)
 		if ok {
 			require.Equal(t, tt.next, call.F, name)
@@ -61,9 +61,9 @@ func TestAStandingWatchAndItsWaker(t *testing.T) {
 }
 
 func TestOnlyAClientWithLocalWaitsStands(t *testing.T) {
-	_, ok := (&waits{}).StandingCall(&patient{}, nil, workload.Turn{})
+	_, ok := (&waits{}).WaitingCall(&patient{}, nil, workload.Turn{})
 	require.False(t, ok)
-	_, ok = (&waits{}).StandingCall(localStore{}, nil, workload.Turn{})
+	_, ok = (&waits{}).WaitingCall(localStore{}, nil, workload.Turn{})
 	require.True(t, ok)
 }
 
@@ -80,7 +80,7 @@ func TestTheAnswerOfALocalWait(t *testing.T) {
 		"a broken wait": {localStore{err: errors.New("EOF")}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			answer, err := (&waits{}).Invoke(t.Context(), tt.store, awaitCall("ws1", 5, standingPatience))
+			answer, err := (&waits{}).Invoke(t.Context(), tt.store, awaitCall("ws1", 5, waiterPatience))
 			if tt.want == "" {
 				require.Error(t, err)
 				return

@@ -21,10 +21,10 @@ type loadPeriod struct {
 	idle  float64
 }
 
-// Tides returns a variable load that changes at random every five seconds: from a trickle to saturation, from a few
-// clients to all, spread over the nodes or sent to one, and with occasional idle spells. No single load exposes all
+// RandomLoad returns a variable load that changes at random every five seconds: from a trickle to saturation, from a
+// few clients to all, spread over the nodes or sent to one, and with occasional idle spells. No single load exposes all
 // bugs.
-func Tides(seed uint64, clients int) workload.VariableLoad {
+func RandomLoad(seed uint64, clients int) workload.VariableLoad {
 	r := rand.New(rand.NewPCG(seed, 0x71de))
 	var chosen [periods]loadPeriod
 	for i := range chosen {

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 )
 
-// Hands inject and heal faults manually in a cluster that 'sunder up' keeps running.
-type Hands interface {
+// Interactive inject and heal faults manually in a cluster that 'sunder up' keeps running.
+type Interactive interface {
 	// Do executes a command line and returns its output, or why the command failed.
 	Do(ctx context.Context, line string) (string, error)
 	// State returns the state of the cluster as JSON. The error wraps [ErrNobody] if the cluster is not running.
@@ -22,7 +22,7 @@ type Hands interface {
 // tokenHeader carries the token that authorizes fault injection.
 const tokenHeader = "X-Sunder-Token"
 
-//go:embed hands.html hands.js hands.css
+//go:embed interactive.html interactive.js interactive.css
 var interactiveFiles embed.FS
 
 // interactivePolicy is the Content Security Policy of the page, which allows only its own files.
@@ -33,9 +33,9 @@ const interactivePolicy = "default-src 'none'; script-src 'self'; style-src 'sel
 func (s Server) handle(mux *http.ServeMux) {
 	mux.HandleFunc("GET /hands/{run}", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", interactivePolicy)
-		http.ServeFileFS(w, r, interactiveFiles, "hands.html")
+		http.ServeFileFS(w, r, interactiveFiles, "interactive.html")
 	})
-	for _, name := range []string{"hands.js", "hands.css"} {
+	for _, name := range []string{"interactive.js", "interactive.css"} {
 		mux.HandleFunc(
 			"GET /"+name,
 			func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, interactiveFiles, name) },
@@ -74,16 +74,16 @@ func (s Server) handle(mux *http.ServeMux) {
 	})
 }
 
-// of returns the [Hands] of the requested run, which must be directly inside the served directory.
-func (s Server) of(r *http.Request) Hands {
+// of returns the [Interactive] of the requested run, which must be directly inside the served directory.
+func (s Server) of(r *http.Request) Interactive {
 	run := r.PathValue("run")
 	if !filepath.IsLocal(run) || run != filepath.Base(run) {
 		return noLiveCluster{}
 	}
-	return s.Hands(run)
+	return s.Interactive(run)
 }
 
-// noLiveCluster is the [Hands] of a run without a live cluster.
+// noLiveCluster is the [Interactive] of a run without a live cluster.
 type noLiveCluster struct{}
 
 // ErrNobody means that a run has no live cluster.

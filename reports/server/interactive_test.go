@@ -53,7 +53,7 @@ func handled(t *testing.T) (interactive *fakeLiveCluster, url string) {
 		{"name": "n3", "up": true, "role": ` + string(hostile) + `, "term": 4}],
 		"faults": [{"id": 7, "name": ` + string(hostile) + `, "nodes": [` + string(hostile) + `], "since_ns": 1000000000,
 		"cut": [{"from": "n1", "to": "n2"}, {"from": "n2", "to": "n1"}, {"from": "n1", "to": "n3"}]}]}`}
-	handler, err := Server{Dir: t.TempDir(), Token: "secret", Hands: func(run string) Hands {
+	handler, err := Server{Dir: t.TempDir(), Token: "secret", Interactive: func(run string) Interactive {
 		if run != "run" {
 			return noLiveCluster{}
 		}

@@ -24,9 +24,9 @@ import (
 // majority elects another; after the heal there is one leader.
 func TestPartitionThroughTheWebPage(t *testing.T) {
 	out := t.TempDir()
-	code, said := ran(t, "", "up", "-d", "-o", out, "--nodes", "5", "--rate", "200", "--target-flag",
+	code, message := ran(t, "", "up", "-d", "-o", out, "--nodes", "5", "--rate", "200", "--target-flag",
 		"check-quorum=false,election-timeout=1s") // avoids spurious elections on a busy machine
-	require.Zero(t, code, said)
+	require.Zero(t, code, message)
 	run, err := filepath.EvalSymlinks(filepath.Join(out, "latest"))
 	require.NoError(t, err)
 	t.Cleanup(func() { _, _ = ran(t, "", "down", "--run", run) })
