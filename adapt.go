@@ -9,8 +9,8 @@ import (
 	"github.com/sunder-dev/sunder/harness/workload"
 )
 
-// AdaptiveMinRate replaces [variableLoadMinRate] for a [target.Adaptive] target, whose load may be very light.
-const AdaptiveMinRate = 1
+// adaptiveMinRate replaces [variableLoadMinRate] for a [target.Adaptive] target, whose load may be very light.
+const adaptiveMinRate = 1
 
 // prepareLongFaults records that a test may have long faults, and lets its workloads read often enough to see a write
 // that is repeated after one.

@@ -228,7 +228,7 @@ func MinRate(t *harness.Test, variableLoad bool) float64 {
 		}
 	}
 	if t.Load != nil && target.Adapts(t.Target) {
-		least = min(least, AdaptiveMinRate)
+		least = min(least, adaptiveMinRate)
 	}
 	if t.Rate > 0 {
 		least = min(least, t.Rate/4)

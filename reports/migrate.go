@@ -17,10 +17,10 @@ import (
 
 // migrate brings the results of the run in a directory to the current version.
 func (r *Results) migrate(dir string) {
-	if r.Schema == ResultsSchema {
+	if r.Schema == resultsSchema {
 		return
 	}
-	r.Schema = ResultsSchema
+	r.Schema = resultsSchema
 
 	test, _ := history.ReadTest(dir) // a memory may keep only the results
 	addFacts(r.Results, serial.Model(test.ConsistencyModel))

@@ -36,7 +36,7 @@ func TestMigrationAddsFacts(t *testing.T) {
 func TestMigrationOfTheFirstResults(t *testing.T) {
 	r, err := ReadResults("../cmd/internal/stored/testdata/8b19a79/run/lock-invalid")
 	require.NoError(t, err)
-	require.Equal(t, ResultsSchema, r.Schema)
+	require.Equal(t, resultsSchema, r.Schema)
 
 	i := slices.IndexFunc(r.Results, func(result checking.Result) bool { return result.Checker == "mutex" })
 	require.Len(t, r.Results[i].Findings, 1)

@@ -34,8 +34,8 @@ type Run struct {
 	Trouble string
 }
 
-// ResultsSchema is the version of results.json that this package writes.
-const ResultsSchema = 2
+// resultsSchema is the version of results.json that this package writes.
+const resultsSchema = 2
 
 // Results are the verdict of a run and its reasons.
 type Results struct {
@@ -64,7 +64,7 @@ func (r Run) WriteResults() error {
 	if _, err := ReadResults(dir); errors.Is(err, history.ErrNewer) {
 		return err
 	}
-	stored := Results{ResultsSchema, checking.Worst(r.Results), r.Trouble, r.Summarize(), r.Results}
+	stored := Results{resultsSchema, checking.Worst(r.Results), r.Trouble, r.Summarize(), r.Results}
 	b, err := json.MarshalIndent(stored, "", "  ")
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func ReadSummary(dir string) (Summary, error) {
 	return r.Summary, err
 }
 
-// ReadResults reads the results of the run in a directory, in any version up to [ResultsSchema]. It returns
+// ReadResults reads the results of the run in a directory, in any version up to [resultsSchema]. It returns
 // [fs.ErrNotExist] if the run has none, and [history.ErrNewer] for a later version.
 func ReadResults(dir string) (Results, error) {
 	path := filepath.Join(dir, ResultsFile)
@@ -98,7 +98,7 @@ func ReadResults(dir string) (Results, error) {
 	if err != nil {
 		return Results{}, err
 	}
-	if err := history.CheckVersion(history.VersionOf(text, "schema"), ResultsSchema); err != nil {
+	if err := history.CheckVersion(history.VersionOf(text, "schema"), resultsSchema); err != nil {
 		return Results{}, fmt.Errorf("%s: %w", path, err)
 	}
 

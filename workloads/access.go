@@ -56,13 +56,13 @@ func accessEntry() workload.Entry {
 	return workload.Entry{
 		About: "clients create users, grant and revoke their permissions, and try them at each member; needs --auth",
 		New: func(*flag.FlagSet) func(uint64) (workload.Workload, error) {
-			return func(uint64) (workload.Workload, error) { return NewAccess(), nil }
+			return func(uint64) (workload.Workload, error) { return newAccess(), nil }
 		},
 	}
 }
 
-// NewAccess returns the workload access.
-func NewAccess() workload.Workload { return &access{} }
+// newAccess returns the workload access.
+func newAccess() workload.Workload { return &access{} }
 
 func (*access) Needs() []capability.Name { return []capability.Name{capability.AccessControl} }
 

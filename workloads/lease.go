@@ -60,13 +60,13 @@ func leaseEntry() workload.Entry {
 		New: func(flags *flag.FlagSet) func(seed uint64) (workload.Workload, error) {
 			keys := flags.Int("leases", 40, "number of keys attached to leases")
 			ttl := flags.Duration("lease-ttl", 2*time.Second, "time after which a lease expires unless it is renewed")
-			return func(uint64) (workload.Workload, error) { return NewLeases(*keys, *ttl) }
+			return func(uint64) (workload.Workload, error) { return newLeases(*keys, *ttl) }
 		},
 	}
 }
 
-// NewLeases returns the workload lease on the given number of keys. ttl must be whole seconds.
-func NewLeases(keys int, ttl time.Duration) (workload.Workload, error) {
+// newLeases returns the workload lease on the given number of keys. ttl must be whole seconds.
+func newLeases(keys int, ttl time.Duration) (workload.Workload, error) {
 	if err := checkKeys(keys, "keys with leases"); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func someLeases(t *testing.T) workload.Workload {
-	w, err := NewLeases(3, 2*time.Second)
+	w, err := newLeases(3, 2*time.Second)
 	require.NoError(t, err)
 	return w
 }
@@ -28,7 +28,7 @@ func TestOptionsOfLeases(t *testing.T) {
 		keys int
 		ttl  time.Duration
 	}{{0, time.Second}, {1, 0}, {1, 500 * time.Millisecond}, {1, 1500 * time.Millisecond}} {
-		_, err := NewLeases(bad.keys, bad.ttl)
+		_, err := newLeases(bad.keys, bad.ttl)
 		require.Error(t, err)
 	}
 	w := someLeases(t)
@@ -84,7 +84,7 @@ func TestLeaseLifecycles(t *testing.T) {
 }
 
 func TestOnlyItsOwnerKeepsASessionAlive(t *testing.T) {
-	w, err := NewLeases(20, 2*time.Second)
+	w, err := newLeases(20, 2*time.Second)
 	require.NoError(t, err)
 	r := rand.New(rand.NewPCG(1, 1))
 	writers := func(turn workload.Turn) map[string]bool {

@@ -33,7 +33,7 @@ type Availability struct {
 	Longest time.Duration `json:"longest_ns"`
 	From    time.Duration `json:"longest_from_ns"`
 	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
-	// first success of a call that began after it. NewLeader is the time from a fault taking effect until a
+	// first success of a call that began after it. newLeader is the time from a fault taking effect until a
 	// node claims a new term. It counts only claims before the heal; see [Failover] for the failover time.
 	AfterFault Distribution `json:"after_fault"`
 	AfterHeal  Distribution `json:"after_heal"`
@@ -303,7 +303,7 @@ func availability(notes *history.Notes, served []time.Duration, firsts []firstSu
 			if i, _ := slices.BinarySearch(served, f.InForce); i < len(served) {
 				afterFault = append(afterFault, interval{f.InForce, served[i]})
 			}
-			if t, ok := NewLeader(elections, f, nil); ok {
+			if t, ok := newLeader(elections, f, nil); ok {
 				elected = append(elected, interval{f.InForce, f.InForce + t})
 			}
 		}
@@ -317,9 +317,9 @@ func availability(notes *history.Notes, served []time.Duration, firsts []firstSu
 	return a
 }
 
-// NewLeader returns the time from when a fault took effect until a node outside taken won an election.
+// newLeader returns the time from when a fault took effect until a node outside taken won an election.
 // all lists the elections. It returns false if no such node won before the heal began.
-func NewLeader(all []history.Observed[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
+func newLeader(all []history.Observed[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
 	i, _ := slices.BinarySearchFunc(all, f.InForce,
 		func(e history.Observed[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })
 	for ; i < len(all) && all[i].At < f.Healing; i++ {

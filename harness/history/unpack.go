@@ -20,8 +20,8 @@ var (
 	byteOrderMark = []byte("\ufeff")
 )
 
-// Compressed reports whether a file that starts with these bytes is compressed with zstd.
-func Compressed(start []byte) bool { return bytes.HasPrefix(start, zstdMagic) }
+// compressed reports whether a file that starts with these bytes is compressed with zstd.
+func compressed(start []byte) bool { return bytes.HasPrefix(start, zstdMagic) }
 
 // Unpack returns the text of a history in any format: decompressed if it is gzip or zstd, and without a byte order
 // mark. Reading it fails once it exceeds the limits of size or expansion in docs/reference/files.md.
@@ -39,7 +39,7 @@ func Unpack(r io.Reader) (io.Reader, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case !Compressed(start) && !bytes.HasPrefix(start, gzipMagic):
+		case !compressed(start) && !bytes.HasPrefix(start, gzipMagic):
 			return &bounded{r: text}, nil
 		case layer == limits.Layers:
 			return nil, fmt.Errorf("the file is compressed more than %d times", limits.Layers)
@@ -49,7 +49,7 @@ func Unpack(r io.Reader) (io.Reader, error) {
 			packed = in
 		}
 		var out io.Reader
-		if Compressed(start) {
+		if compressed(start) {
 			// A decoder without concurrency has no goroutines, and so needs no Close.
 			ratio = limits.ZstdRatio
 			out, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(false),

@@ -19,16 +19,16 @@ import (
 	"github.com/sunder-dev/sunder/harness/clock"
 )
 
-// Build builds a static Linux program for the given architecture, and returns its path. It needs Go and, for modules
-// that are not cached, the module proxy. If the installed Go cannot build the program, the go command downloads
+// buildProgram builds a static Linux program for the given architecture, and returns its path. It needs Go and, for
+// modules that are not cached, the module proxy. If the installed Go cannot build the program, the go command downloads
 // another, unless GOTOOLCHAIN is "local". Its output goes to progress. The build uses a temporary module in dir.
-func Build(ctx context.Context, r Recipe, arch, dir string, progress io.Writer) (program string, err error) {
+func buildProgram(ctx context.Context, r Recipe, arch, dir string, progress io.Writer) (program string, err error) {
 	program, notes, err := r.buildIn(ctx, arch, dir, progress)
 	fmt.Fprint(progress, notes)
 	return program, err
 }
 
-// buildIn is [Build]. It also returns lines that say what the user should know about the program.
+// buildIn is [buildProgram]. It also returns lines that say what the user should know about the program.
 func (r Recipe) buildIn(ctx context.Context, arch, dir string, progress io.Writer) (program, notes string, err error) {
 	if err := r.Check(); err != nil {
 		return "", "", err

@@ -51,8 +51,8 @@ func Cached(r Recipe, arch string) (path string, there bool, err error) {
 const notesSuffix = ".notes"
 
 // Program returns the path of a recipe's program. If it is not cached, or anew is set, Program builds it and writes
-// progress messages to log; see [Build]. If another process is building it, Program waits for that one. The build's
-// warnings and its numbers of failpoints go to log even if the program was cached.
+// progress messages to log; see [buildProgram]. If another process is building it, Program waits for that one. The
+// build's warnings and its numbers of failpoints go to log even if the program was cached.
 func Program(ctx context.Context, r Recipe, arch string, anew bool, log io.Writer) (path string, err error) {
 	path, there, err := Cached(r, arch)
 	if err != nil {

@@ -23,12 +23,12 @@ func TestBuildChangesToTheKnownGo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			otherGo(t, c.version, c.cases)
 			t.Setenv("GOTOOLCHAIN", "local")
-			_, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
+			_, err := buildProgram(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
 			require.ErrorContains(t, err, "GOTOOLCHAIN=local forbids other versions; set GOTOOLCHAIN=auto, or install "+clock.KnownGo)
 
 			t.Setenv("GOTOOLCHAIN", "auto")
 			var output strings.Builder
-			program, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), &output)
+			program, err := buildProgram(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), &output)
 			require.NoError(t, err)
 			requireContains(t, program, clock.Env)
 			require.Contains(t, output.String(), "tool is built with "+clock.KnownGo+", instead of "+c.version)

@@ -61,7 +61,7 @@ func TestACheckoutWithAnOldHTTP2(t *testing.T) {
 
 	var output strings.Builder
 	r := Recipe{Name: "kv", Local: true, Checkout: &Checkout{Dir: tree}}
-	_, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), &output)
+	_, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), &output)
 	require.NoError(t, err)
 	require.Contains(t, output.String(), "kv is built with the tag http2legacy")
 }

@@ -38,7 +38,7 @@ func main() { var n uint64 = size; println(n, delay.String(), twice, config{Pool
 			{Name: "moved", Module: module, Dir: "elsewhere", Type: "int"},
 		},
 	}
-	program, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+	program, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	for _, c := range []struct {
 		limits, want string

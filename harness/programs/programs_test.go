@@ -73,22 +73,22 @@ func aProxyFor(t *testing.T, goVersion string) {
 func TestBuild(t *testing.T) {
 	aProxy(t)
 	r := Recipe{Name: "tool", Version: "v1.2.0", Module: "example.com/tool", Package: "example.com/tool"}
-	program, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+	program, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	require.Equal(t, runtime.GOOS == "linux", runsInScratch(program, runtime.GOARCH), "net alone would make it dynamic")
 
 	r.Package = "example.com/tool/elsewhere"
-	_, err = Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+	_, err = buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorContains(t, err, "build tool v1.2.0: go list: ")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = Build(ctx, r, runtime.GOARCH, t.TempDir(), io.Discard)
+	_, err = buildProgram(ctx, r, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorIs(t, err, context.Canceled)
 }
 
 func TestBuildNeedsGo(t *testing.T) {
 	t.Setenv("PATH", "")
-	_, err := Build(t.Context(), Recipe{Name: "tool", Version: "v1.2.0", Module: "example.com/tool"}, runtime.GOARCH, t.TempDir(), io.Discard)
+	_, err := buildProgram(t.Context(), Recipe{Name: "tool", Version: "v1.2.0", Module: "example.com/tool"}, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorIs(t, err, errNoGo)
 }
 

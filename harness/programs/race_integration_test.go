@@ -18,7 +18,7 @@ func TestRaceBuild(t *testing.T) {
 		t.Skip(err)
 	}
 	aProxy(t)
-	program, err := Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
+	program, err := buildProgram(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	require.True(t, runsInScratch(program, runtime.GOARCH))
 	output, _ := exec.CommandContext(t.Context(), program).CombinedOutput() // the detector sets the exit code

@@ -15,12 +15,12 @@ var racyTool = Recipe{
 }
 
 func TestRaceBuildIsRefused(t *testing.T) {
-	_, err := Build(t.Context(), racyTool, "mips", t.TempDir(), io.Discard)
+	_, err := buildProgram(t.Context(), racyTool, "mips", t.TempDir(), io.Discard)
 	require.ErrorContains(t, err, "only for this machine's architecture")
 	if runtime.GOOS == "linux" {
 		t.Setenv("CC", "no-such-compiler")
 		require.ErrorContains(t, canBuildRace(t.Context()), "needs a C compiler")
-		_, err = Build(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
+		_, err = buildProgram(t.Context(), racyTool, runtime.GOARCH, t.TempDir(), io.Discard)
 		require.ErrorContains(t, err, "needs a C compiler")
 	}
 }

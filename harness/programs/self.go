@@ -196,7 +196,7 @@ func buildSelf(ctx context.Context, running *debug.BuildInfo, arch, dir string, 
 		return "", errors.New("its source tree is not here")
 	}
 	recipe := Recipe{Name: "sunder", Version: version, Module: ownModule, Package: command}
-	program, err := Build(ctx, recipe, arch, dir, progress)
+	program, err := buildProgram(ctx, recipe, arch, dir, progress)
 	if err != nil {
 		return "", fmt.Errorf("its source tree is not here, and a build from the module proxy failed: %w", err)
 	}

@@ -28,7 +28,7 @@ func TestChangedSource(t *testing.T) {
 	more.Edits = append(slices.Clone(r.Edits), r.Edits...)
 	require.NotEqual(t, r.Ref(), more.Ref(), "an older image does not have what is new")
 	if runtime.GOOS == "linux" {
-		program, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+		program, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 		require.NoError(t, err)
 		const there = triggeredPrefix + "there\nthere\n" // reported once
 		for switched, want := range map[string]string{"": "here\n", "there": there, "a,there,b": there, "ther": "here\n"} {
@@ -49,11 +49,11 @@ func TestChangedSource(t *testing.T) {
 	} {
 		c.edit.Module = r.Module
 		r.Edits = []Edit{c.edit}
-		_, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+		_, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 		require.ErrorContains(t, err, c.say)
 	}
 	r.Edits = []Edit{{Module: "example.com/none", File: "main.go"}}
-	_, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+	_, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorContains(t, err, "source of example.com/none: ")
 }
 

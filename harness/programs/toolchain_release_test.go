@@ -25,7 +25,7 @@ func TestBuildWithADownloadedToolchain(t *testing.T) {
 	aProxyFor(t, needed[len("go"):])
 	t.Setenv("GOPROXY", os.Getenv("GOPROXY")+","+strings.TrimSpace(string(usual)))
 	t.Setenv("GOTOOLCHAIN", clock.KnownGo+"+auto")
-	program, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
+	program, err := buildProgram(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	requireContains(t, program, clock.Env)
 	info, err := buildinfo.ReadFile(program)

@@ -50,7 +50,7 @@ func TestBuildKeepsTheUsersGoFlags(t *testing.T) {
 			r := clockedTool
 			r.Clock = false
 			r.Edits = []Edit{{Module: r.Module, File: "main.go", Old: "here", New: "there"}} // an edit forces a download first
-			program, err := Build(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
+			program, err := buildProgram(t.Context(), r, runtime.GOARCH, t.TempDir(), io.Discard)
 			require.NoError(t, err)
 			requireContains(t, program, "-tags=chosen")
 		})
@@ -80,7 +80,7 @@ func TestBuildWithAToolchainInTheModuleCache(t *testing.T) {
 	t.Setenv("GOROOT", asDownloaded(t, installed))
 	dir := filepath.Join(t.TempDir(), "jörg's cache")
 	require.NoError(t, os.Mkdir(dir, 0o755))
-	program, err := Build(t.Context(), clockedTool, runtime.GOARCH, dir, io.Discard)
+	program, err := buildProgram(t.Context(), clockedTool, runtime.GOARCH, dir, io.Discard)
 	require.NoError(t, err)
 	requireContains(t, program, clock.Env)
 }
@@ -88,6 +88,6 @@ func TestBuildWithAToolchainInTheModuleCache(t *testing.T) {
 func TestBuildWithoutAProxySaysWhatToDo(t *testing.T) {
 	aProxy(t)
 	t.Setenv("GOPROXY", "off")
-	_, err := Build(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
+	_, err := buildProgram(t.Context(), clockedTool, runtime.GOARCH, t.TempDir(), io.Discard)
 	require.ErrorContains(t, err, "allow a proxy for the first build")
 }

@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 )
 
-// Masked stands for a secret that has no placeholder.
-const Masked = "[secret]"
+// masked stands for a secret that has no placeholder.
+const masked = "[secret]"
 
-var alreadyMasked = regexp.MustCompile(placeholder.String() + "|" + regexp.QuoteMeta(Masked))
+var alreadyMasked = regexp.MustCompile(placeholder.String() + "|" + regexp.QuoteMeta(masked))
 
 // known has the secrets of this process. Writers hold the lock, and replace the whole masker.
 var known struct {
@@ -35,7 +35,7 @@ func register(value, replacement string) {
 	if value == "" {
 		return
 	}
-	if replacement != Masked {
+	if replacement != masked {
 		Find(value) // a server may log only the password of a URL
 	}
 
@@ -43,7 +43,7 @@ func register(value, replacement string) {
 	defer known.Unlock()
 	next := map[string]string{}
 	maps.Copy(next, cmp.Or(known.masker.Load(), &masker{}).replacements)
-	if next[value] != "" && (replacement == Masked || next[value] != Masked) { // a placeholder says more
+	if next[value] != "" && (replacement == masked || next[value] != masked) { // a placeholder says more
 		return
 	}
 

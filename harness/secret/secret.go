@@ -1,7 +1,7 @@
 // Package secret keeps passwords, tokens and keys out of all that sunder writes.
 //
-// [Is] is the one definition of a secret. A secret is registered where it enters the process, and stays secret for the
-// whole process:
+// [isSecret] is the one definition of a secret. A secret is registered where it enters the process, and stays secret
+// for the whole process:
 //
 //   - The value of a flag is replaced by a placeholder, with [Hide]. Commands, records and reproducers only ever have
 //     the placeholder. [Reveal] gives the value to the target.
@@ -61,15 +61,15 @@ func init() {
 	}
 }
 
-// Is reports whether the value of a setting is a secret, or has one: the name suggests that, the value is a URL with a
-// password, or the value has further settings of which one suggests it.
-func Is(name, value string) bool {
+// isSecret reports whether the value of a setting is a secret, or has one: the name suggests that, the value is a URL
+// with a password, or the value has further settings of which one suggests it.
+func isSecret(name, value string) bool {
 	hasSettings := strings.ContainsAny(value, "=:") && secretWord.MatchString(value)
 	hasSecret := login.MatchString(name+"="+value) || len(find(value)) > 0
 	return IsNamed(name, value) || hasSettings && !strings.Contains(value, "://") || hasSecret
 }
 
-// IsNamed is the part of [Is] that goes by the name. The whole value is then secret.
+// IsNamed is the part of [isSecret] that goes by the name. The whole value is then secret.
 func IsNamed(name, value string) bool {
 	return secretWord.MatchString(name) && !harmlessName.MatchString(name) && !harmlessValue.MatchString(value)
 }
@@ -77,7 +77,7 @@ func IsNamed(name, value string) bool {
 // Hide returns the value of a setting or, if that is secret, a placeholder such as ${SUNDER_SECRET_DB_PASSWORD}. It
 // sets that environment variable, so that child processes can reveal the placeholder too.
 func Hide(name, value string) string {
-	if HasPlaceholder(value) || !Is(name, value) {
+	if HasPlaceholder(value) || !isSecret(name, value) {
 		return value
 	}
 
@@ -112,7 +112,7 @@ func Reveal(text string) (revealed string, err error) {
 }
 
 // Add registers a value that is known to be secret.
-func Add(value string) { register(value, Masked) }
+func Add(value string) { register(value, masked) }
 
 // Find registers the secrets in a text that has settings or URLs, such as a configuration file.
 func Find(text string) {
@@ -158,7 +158,7 @@ func Redact(text string) string {
 	done := 0
 	for _, s := range find(text) {
 		if s.from >= done {
-			redacted.WriteString(text[done:s.from] + Masked)
+			redacted.WriteString(text[done:s.from] + masked)
 		}
 		done = max(done, s.to)
 	}

@@ -48,7 +48,7 @@ func TestIs(t *testing.T) {
 		{"url", "https://auth.example:8443/x", false},
 		{"hcl", `raft_logstore { backend="boltdb" }`, false},
 	} {
-		require.Equal(t, c.want, Is(c.name, c.value), "%s=%s", c.name, c.value)
+		require.Equal(t, c.want, isSecret(c.name, c.value), "%s=%s", c.name, c.value)
 	}
 }
 

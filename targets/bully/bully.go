@@ -14,17 +14,17 @@ import (
 	"github.com/sunder-dev/sunder/targets/internal/member"
 )
 
-// Command is the name of the command that runs a member.
-const Command = "bullyd"
+// command is the name of the command that runs a member.
+const command = "bullyd"
 
 // Entry returns the catalogue entry of the Bully store.
 func Entry() target.Entry {
 	return target.Entry{
 		About: "a built-in store that uses Bully election; by design, a partition gives it two leaders",
 		Self:  true,
-		Role: member.Role(Command, "the Bully algorithm", func(flags *flag.FlagSet) func() (member.Begin, error) {
+		Role: member.Role(command, "the Bully algorithm", func(flags *flag.FlagSet) func() (member.Begin, error) {
 			rules := declare(flags)
-			return func() (member.Begin, error) { return Begin(*rules) }
+			return func() (member.Begin, error) { return beginNode(*rules) }
 		}),
 		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
 		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
@@ -52,11 +52,11 @@ func declare(flags *flag.FlagSet) *string {
 // New returns the target for an election algorithm. Its terms only number the elections and fence nothing, so it is
 // checked for one leader at a time instead of one per term.
 func New(rules string) (*member.Target, error) {
-	if _, err := Begin(rules); err != nil {
+	if _, err := beginNode(rules); err != nil {
 		return nil, err
 	}
 	return &member.Target{
-		Command: Command, Args: []string{"--rules", rules},
+		Command: command, Args: []string{"--rules", rules},
 		Warning: "the algorithm has no quorum: under partitions each side elects its own leader, and acknowledged writes " +
 			"can be lost",
 		Times:  history.Timing{Heartbeat: core.AliveEvery * member.TickTime, Election: core.Silence * member.TickTime},
@@ -64,8 +64,8 @@ func New(rules string) (*member.Target, error) {
 	}, nil
 }
 
-// Begin returns the constructor of a member's core for an election algorithm.
-func Begin(rules string) (member.Begin, error) {
+// beginNode returns the constructor of a member's core for an election algorithm.
+func beginNode(rules string) (member.Begin, error) {
 	switch rules {
 	case RulesBully:
 		return func(id string, members []string, _ uint64, remembered json.RawMessage) (member.Core, error) {

@@ -19,11 +19,11 @@ import (
 
 // The test binary is also the member that the tests launch.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == Command {
-		set := flag.NewFlagSet(Command, flag.ExitOnError)
+	if len(os.Args) > 1 && os.Args[1] == command {
+		set := flag.NewFlagSet(command, flag.ExitOnError)
 		c, rules := member.Options(set), declare(set)
 		_ = set.Parse(os.Args[2:]) // exits on error
-		begin, err := Begin(*rules)
+		begin, err := beginNode(*rules)
 		if err == nil {
 			err = c.Serve(context.Background(), begin, os.Stderr)
 		}

@@ -31,7 +31,7 @@ func (u aclUser) rules(allowed bool) string {
 }
 
 // user returns a user, and creates what it lacks. No step changes a policy that exists.
-func (c *Client) user(ctx context.Context, number int) (u aclUser, err error) {
+func (c *nodeClient) user(ctx context.Context, number int) (u aclUser, err error) {
 	if known, ok := c.users.Load(number); ok {
 		return known.(aclUser), nil
 	}
@@ -65,7 +65,7 @@ func exists(err error) bool {
 }
 
 // Permit replaces the rules of a user's policy.
-func (c *Client) Permit(ctx context.Context, user int, allowed bool) error {
+func (c *nodeClient) Permit(ctx context.Context, user int, allowed bool) error {
 	u, err := c.user(ctx, user)
 	if err != nil {
 		return fmt.Errorf("create %s: %w: %w", u.name, err, target.ErrNotApplied) // a new user may not read
@@ -76,7 +76,7 @@ func (c *Client) Permit(ctx context.Context, user int, allowed bool) error {
 
 // Try lists a user's keys as that user, from the server's own state. Consul resolves a token without a quorum, and
 // before it reads. Try therefore commits a marker, and uses the second of two listings that show it.
-func (c *Client) Try(ctx context.Context, user int) (allowed bool, err error) {
+func (c *nodeClient) Try(ctx context.Context, user int) (allowed bool, err error) {
 	u, err := c.user(ctx, user)
 	if err != nil {
 		return false, err

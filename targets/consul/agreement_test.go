@@ -132,7 +132,7 @@ spec:
 // sunder never accepts a configuration that "consul validate" rejects, refuses no other without a reason, and lists
 // every setting.
 func TestSunderAgreesWithConsulOnSettings(t *testing.T) {
-	program, err := programs.Program(t.Context(), Recipe(DefaultVersion), runtime.GOARCH, false, io.Discard)
+	program, err := programs.Program(t.Context(), buildRecipe(DefaultVersion), runtime.GOARCH, false, io.Discard)
 	require.NoError(t, err)
 	outcomes := map[string]int{}
 	for n := range *agreementCases {

@@ -46,7 +46,7 @@ func (t *Target) Identify(ctx context.Context, n node.Node) (id target.Identity,
 }
 
 // holder returns a key, or the zero entry.
-func (c *Client) holder(ctx context.Context, key string) (entry, error) {
+func (c *nodeClient) holder(ctx context.Context, key string) (entry, error) {
 	var entries []entry
 	_, err := get(ctx, c.http, c.base, path(key)+"?consistent", &entries)
 	return append(entries, entry{})[0], err

@@ -50,7 +50,7 @@ func TestAwaitLocal(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), read: tt.read}
+			c := &nodeClient{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), read: tt.read}
 
 			value, at, err := c.AwaitLocal(ctx, "k", 5, time.Minute)
 			require.Equal(t, tt.answered, err == nil, err)

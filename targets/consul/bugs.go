@@ -13,12 +13,12 @@ const (
 	walModule    = "github.com/hashicorp/raft-wal"
 )
 
-// Bugs returns the bugs that can be planted in Consul. Each is modelled on a past Consul bug or a known pitfall of
-// Raft. A default run should find each, unless its ReproduceWith names the workload that it needs, or it is marked
+// plantedBugs returns the bugs that can be planted in Consul. Each is modelled on a past Consul bug or a known pitfall
+// of Raft. A default run should find each, unless its ReproduceWith names the workload that it needs, or it is marked
 // NotByDefault.
 //
 // Each edit calls sunderSwitch only where the correct code would do something else, because the call also reports that
 // the bug was triggered. Do not tune checkers, scenarios or settings on a bug that is HeldOut.
-func Bugs() []target.Bug {
+func plantedBugs() []target.Bug {
 	return slices.Concat(raftBugs(), serverBugs(), storeBugs())
 }

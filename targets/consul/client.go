@@ -21,8 +21,8 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// Client talks to one server.
-type Client struct {
+// nodeClient talks to one server.
+type nodeClient struct {
 	base     string
 	read     string // the query string that selects the consistency of reads
 	http     *http.Client
@@ -41,15 +41,15 @@ var _ interface {
 	workloads.ValueWaiter
 	workloads.Waiter
 	workloads.LocalWaiter
-} = (*Client)(nil)
+} = (*nodeClient)(nil)
 
 // Dial implements [target.Target]. Nothing is sent yet.
 func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return t.client(n, newHTTP(t.access)), nil
 }
 
-func (t *Target) client(n node.Node, via *http.Client) *Client {
-	c := &Client{
+func (t *Target) client(n node.Node, via *http.Client) *nodeClient {
+	c := &nodeClient{
 		base: n.Addr(portHTTP), http: via, sessions: &t.sessions, users: &t.users, secret: t.access.Secret, speed: t.speed,
 	}
 	if t.Consistency != Default {
@@ -71,7 +71,7 @@ func newHTTP(a target.Access) *http.Client {
 }
 
 // Close closes the connection.
-func (c *Client) Close() error {
+func (c *nodeClient) Close() error {
 	c.http.CloseIdleConnections()
 	return nil
 }
@@ -86,7 +86,7 @@ type entry struct {
 func path(key string) string { return "/v1/kv/" + url.PathEscape(key) }
 
 // Read returns the value of a key, or nil if there is none.
-func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
+func (c *nodeClient) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	var entries []entry
 	_, err := get(ctx, c.http, c.base, path(key)+c.read, &entries)
 	at := history.Stamp{} // no revision: the response's index belongs to the key, and does not order different keys
@@ -99,7 +99,7 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 }
 
 // Await makes a blocking query, and reports whether the key changed after version.
-func (c *Client) Await(
+func (c *nodeClient) Await(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (woken bool, err error) {
 	_, at, err := c.AwaitValue(ctx, key, version, patience)
@@ -107,7 +107,7 @@ func (c *Client) Await(
 }
 
 // AwaitValue makes a blocking query and returns its value. The version is the query's index, even if there is no value.
-func (c *Client) AwaitValue(
+func (c *nodeClient) AwaitValue(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (*string, history.Stamp, error) {
 	return c.query(ctx, key, c.readQuery(version, patience))
@@ -115,7 +115,7 @@ func (c *Client) AwaitValue(
 
 // AwaitLocal is like AwaitValue, but allows a stale answer, which the server gives from its own state. Its error is
 // [context.Canceled] only if the query had begun.
-func (c *Client) AwaitLocal(
+func (c *nodeClient) AwaitLocal(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (*string, history.Stamp, error) {
 	var self agentSelf
@@ -133,7 +133,7 @@ func (c *Client) AwaitLocal(
 }
 
 // query reads a key, and returns the index of the query as its version.
-func (c *Client) query(ctx context.Context, key string, query url.Values) (*string, history.Stamp, error) {
+func (c *nodeClient) query(ctx context.Context, key string, query url.Values) (*string, history.Stamp, error) {
 	var entries []entry
 	index, err := get(ctx, c.http, c.base, path(key)+"?"+query.Encode(), &entries)
 	if err != nil || len(entries) == 0 {
@@ -144,7 +144,7 @@ func (c *Client) query(ctx context.Context, key string, query url.Values) (*stri
 }
 
 // readQuery returns the parameters of a read. With a nonzero index, the read blocks until its index is higher.
-func (c *Client) readQuery(index uint64, patience time.Duration) url.Values {
+func (c *nodeClient) readQuery(index uint64, patience time.Duration) url.Values {
 	query := url.Values{}
 	if index > 0 {
 		query.Set("index", strconv.FormatUint(index, 10))
@@ -157,14 +157,14 @@ func (c *Client) readQuery(index uint64, patience time.Duration) url.Values {
 }
 
 // Write sets a key.
-func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
+func (c *nodeClient) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	_, err := c.put(ctx, path(key), value)
 	return history.Stamp{}, err
 }
 
 // CompareAndSet sets a key if it holds old. Consul compares indexes, not values, so this reads the key and then writes
 // it if its index is unchanged. Each write has a unique index, so the value is then unchanged too.
-func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
+func (c *nodeClient) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	now, at, err := c.Read(ctx, key)
 	switch {
 	case err != nil:
@@ -188,7 +188,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 }
 
 // put sends a PUT and parses its boolean response.
-func (c *Client) put(ctx context.Context, path, value string) (bool, error) {
+func (c *nodeClient) put(ctx context.Context, path, value string) (bool, error) {
 	output, err := c.send(ctx, path, value)
 	if err != nil {
 		return false, err
@@ -197,11 +197,11 @@ func (c *Client) put(ctx context.Context, path, value string) (bool, error) {
 }
 
 // send sends a PUT and returns the response body.
-func (c *Client) send(ctx context.Context, path, body string) ([]byte, error) {
+func (c *nodeClient) send(ctx context.Context, path, body string) ([]byte, error) {
 	return c.request(ctx, http.MethodPut, path, body)
 }
 
-func (c *Client) request(ctx context.Context, method, path, body string) ([]byte, error) {
+func (c *nodeClient) request(ctx context.Context, method, path, body string) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.base+path, strings.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent

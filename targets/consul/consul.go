@@ -57,10 +57,10 @@ func Entry() target.Entry {
 		About:       "Consul's key-value store; consul@v1.16.3 picks a version",
 		Version:     DefaultVersion,
 		Image:       func(version string) string { return "hashicorp/consul:" + strings.TrimPrefix(version, "v") },
-		Recipe:      Recipe,
+		Recipe:      buildRecipe,
 		WorkTree:    workTree,
 		Workloads:   []string{"register,tree,wait,append,lease,lock", "register,tree,wait,append,lease,election"},
-		Bugs:        Bugs(),
+		Bugs:        plantedBugs(),
 		BugsVersion: "v1.21.0",
 		Hazards:     hazards,
 		KnownBugs:   upstreamBugs,
@@ -86,10 +86,10 @@ func Entry() target.Entry {
 					}
 				}
 				t.Others = c.OtherVersions
-				if t.env, err = target.SwitchOn(Bugs(), c.Bugs); err != nil {
+				if t.env, err = target.SwitchOn(plantedBugs(), c.Bugs); err != nil {
 					return nil, err
 				}
-				if err := limits.Check(Recipe, c); err != nil {
+				if err := limits.Check(buildRecipe, c); err != nil {
 					return nil, err
 				}
 				t.limits = limits
@@ -99,9 +99,9 @@ func Entry() target.Entry {
 	}
 }
 
-// Recipe returns the instructions for building a version of the server. The module proxy cannot serve 2.x, whose module
-// path lacks /v2.
-func Recipe(version string) programs.Recipe {
+// buildRecipe returns the instructions for building a version of the server. The module proxy cannot serve 2.x, whose
+// module path lacks /v2.
+func buildRecipe(version string) programs.Recipe {
 	r := programs.Recipe{
 		Name: "consul", Version: version, Module: consulModule, Package: consulModule, Path: program, Clock: true,
 		Points: []string{raftModule}, Limits: tuning.Declared(serverLimits),
@@ -232,7 +232,7 @@ func New(version string, c Consistency, flags []string) (*Target, error) {
 	}
 	return &Target{
 		fromFlags:   fromFlags,
-		Consistency: c, LockDelay: DefaultLockDelay, Flags: flags, status: newHTTP(target.Access{}),
+		Consistency: c, LockDelay: defaultLockDelay, Flags: flags, status: newHTTP(target.Access{}),
 		names:   map[string]string{},
 		removed: map[string]string{}, gossipers: map[string]string{}, version: version,
 	}, nil

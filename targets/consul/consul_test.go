@@ -76,7 +76,7 @@ func (s *script) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write([]byte(parts[2]))
 }
 
-func client(t *testing.T, c Consistency, answers ...string) (*script, *Client) {
+func client(t *testing.T, c Consistency, answers ...string) (*script, *nodeClient) {
 	s := &script{answers: answers}
 	server := httptest.NewServer(s)
 	target, err := New(DefaultVersion, c, nil)
@@ -84,7 +84,7 @@ func client(t *testing.T, c Consistency, answers ...string) (*script, *Client) {
 	conn, err := target.Dial(t.Context(), aNode{addr: server.Listener.Addr().String()})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, errors.Join(conn.Close(), target.Close())); server.Close() })
-	return s, conn.(*Client)
+	return s, conn.(*nodeClient)
 }
 
 const held = `[{"Key":"k","CreateIndex":3,"ModifyIndex":7,"Value":"NDI="}]` // 42
@@ -140,7 +140,7 @@ func TestRefusedConnectionIsADefiniteFailure(t *testing.T) {
 	require.NoError(t, err)
 	c, err := system.Dial(t.Context(), aNode{addr: l.Addr().String()})
 	require.NoError(t, err)
-	_, err = c.(*Client).Write(t.Context(), "k", "1")
+	_, err = c.(*nodeClient).Write(t.Context(), "k", "1")
 	require.ErrorIs(t, err, target.ErrNotApplied)
 }
 
@@ -234,8 +234,8 @@ func TestNewRefuses(t *testing.T) {
 	require.ErrorContains(t, err, "versions before v1.16.0")
 	_, err = New(DefaultVersion, "eventual", nil)
 	require.ErrorContains(t, err, "choose from consistent, default, stale")
-	require.Empty(t, Recipe("v1.16.3").Licence)
-	require.NotEmpty(t, Recipe("v1.16.4").Licence)
+	require.Empty(t, buildRecipe("v1.16.3").Licence)
+	require.NotEmpty(t, buildRecipe("v1.16.4").Licence)
 }
 
 // Timing is unknown if a flag may have changed it.

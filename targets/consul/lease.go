@@ -62,7 +62,7 @@ func (s *sessionIDs) forget(l leaseName) {
 
 // Grant creates a session and acquires the key with it, unless another session holds the key. Consul documents that a
 // session expires between one and two TTLs after its last renewal.
-func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
+func (c *nodeClient) Grant(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
 	id, err := c.createSession(ctx, sessionRequest{TTL: c.speed.Fast(ttl).String(), Behavior: "delete", LockDelay: "0s"})
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // a session alone sets no key
@@ -87,7 +87,7 @@ func (c *Client) Grant(ctx context.Context, key string, value uint64, ttl time.D
 }
 
 // createSession returns the ID of a new session. It registers [sessionNode] if the cluster does not have it yet.
-func (c *Client) createSession(ctx context.Context, s sessionRequest) (string, error) {
+func (c *nodeClient) createSession(ctx context.Context, s sessionRequest) (string, error) {
 	s.Node, s.NodeChecks = sessionNode, []string{}
 	body, err := json.Marshal(s)
 	if err != nil {
@@ -113,7 +113,9 @@ func (c *Client) createSession(ctx context.Context, s sessionRequest) (string, e
 
 // KeepAlive renews a lease's session by its remembered ID. Consul does not confirm leadership for a renewal, and a
 // preceding consistent read would hide that. The ID is therefore read only for a lease that another process created.
-func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl time.Duration) (time.Duration, error) {
+func (c *nodeClient) KeepAlive(
+	ctx context.Context, key string, value uint64, ttl time.Duration,
+) (time.Duration, error) {
 	session, ok := c.sessions.get(leaseName{key, value})
 	if !ok {
 		var err error
@@ -132,7 +134,7 @@ func (c *Client) KeepAlive(ctx context.Context, key string, value uint64, ttl ti
 
 // Revoke destroys the session that holds a key. It reads the key first, because Consul also acknowledges the
 // destruction of a session that it does not find.
-func (c *Client) Revoke(ctx context.Context, key string, value uint64) error {
+func (c *nodeClient) Revoke(ctx context.Context, key string, value uint64) error {
 	session, err := c.session(ctx, key, value)
 	if err != nil {
 		return err
@@ -142,7 +144,7 @@ func (c *Client) Revoke(ctx context.Context, key string, value uint64) error {
 }
 
 // session returns the session that holds a key with the given value. It only reads, so its errors are definite.
-func (c *Client) session(ctx context.Context, key string, value uint64) (string, error) {
+func (c *nodeClient) session(ctx context.Context, key string, value uint64) (string, error) {
 	var entries []struct {
 		Session string
 		Value   []byte

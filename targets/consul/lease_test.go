@@ -53,7 +53,7 @@ func TestLeasesOfSessions(t *testing.T) {
 			}
 			fmt.Fprint(w, message)
 		}))
-		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: &sessionIDs{}}
+		c := &nodeClient{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: &sessionIDs{}}
 		var err error
 		switch s.method {
 		case "grant":
@@ -106,8 +106,8 @@ func TestSessionRequests(t *testing.T) {
 	}))
 	defer server.Close()
 	sessions := &sessionIDs{}
-	client := func() *Client {
-		c := &Client{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: sessions}
+	client := func() *nodeClient {
+		c := &nodeClient{base: strings.TrimPrefix(server.URL, "http://"), http: newHTTP(target.Access{}), sessions: sessions}
 		t.Cleanup(func() { require.NoError(t, c.Close()) })
 		return c
 	}

@@ -35,9 +35,9 @@ func (t *Target) Locker(members []node.Member, ttl time.Duration) (target.Locker
 // placeholder fills the settings of Consul's client that must stay empty. [closableTransport] removes it again.
 const placeholder = "sunder-none"
 
-// DefaultLockDelay is how long a lock stays unavailable after its holder's session is lost, so that the holder finds
+// defaultLockDelay is how long a lock stays unavailable after its holder's session is lost, so that the holder finds
 // out first. Consul's own default of 15 s would take up much of a run.
-const DefaultLockDelay = time.Second
+const defaultLockDelay = time.Second
 
 // locker makes a session for each lock that it acquires.
 type locker struct {

@@ -17,7 +17,7 @@ func TestSearchSettings(t *testing.T) {
 		for seed := range uint64(200) {
 			settings := searchSettings(rand.New(rand.NewPCG(seed, 0)), version)
 			limits := strings.FieldsFunc(settings["limits"], func(r rune) bool { return r == ',' })
-			require.NoError(t, Recipe(version).CheckLimits(limits))
+			require.NoError(t, buildRecipe(version).CheckLimits(limits))
 			flags, _ := csv.NewReader(strings.NewReader(settings["target-flag"])).Read() // none is io.EOF
 			for _, flag := range flags {
 				target, err := New(version, "", []string{"-" + flag})

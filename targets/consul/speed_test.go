@@ -35,7 +35,7 @@ func TestDurationsAtSpeed(t *testing.T) {
 	client, err := target.Dial(t.Context(), gossiper{addr: server.Listener.Addr().String()})
 	require.NoError(t, err)
 	defer client.Close()
-	c := client.(*Client)
+	c := client.(*nodeClient)
 
 	ttl, err := c.Grant(t.Context(), "k", 1, 2*time.Second)
 	require.NoError(t, err)

@@ -23,7 +23,7 @@ const (
 )
 
 // Tree sends a request of the tree workload, with its keys under root.
-func (c *Client) Tree(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
+func (c *nodeClient) Tree(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
 	switch op := r.Ops[0]; {
 	case r.Txn:
 		a, err = c.treeTxn(ctx, root, r)
@@ -52,7 +52,7 @@ func (e entry) relative(root string) kvtree.Entry {
 	}
 }
 
-func (c *Client) treeRead(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
+func (c *nodeClient) treeRead(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
 	op := r.Ops[0]
 	query := c.readQuery(r.After, time.Duration(r.Patience)*time.Millisecond)
 	var entries []entry
@@ -75,7 +75,9 @@ func (c *Client) treeRead(ctx context.Context, root string, r kvtree.Request) (a
 	return a, err
 }
 
-func (c *Client) treeWrite(ctx context.Context, root string, op kvtree.Op, flaw kvtree.Flaw) (kvtree.Answer, error) {
+func (c *nodeClient) treeWrite(
+	ctx context.Context, root string, op kvtree.Op, flaw kvtree.Flaw,
+) (kvtree.Answer, error) {
 	method, query := http.MethodPut, url.Values{}
 	if op.Flags != 0 {
 		query.Set("flags", strconv.FormatUint(op.Flags, 10))
@@ -115,7 +117,7 @@ func (c *Client) treeWrite(ctx context.Context, root string, op kvtree.Op, flaw 
 	return kvtree.Answer{}, err
 }
 
-func (c *Client) treeTxn(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
+func (c *nodeClient) treeTxn(ctx context.Context, root string, r kvtree.Request) (a kvtree.Answer, err error) {
 	var ops []operation
 	for _, op := range r.Ops {
 		ops = append(ops, operation{kvOperation{
@@ -165,7 +167,7 @@ func (c *Client) treeTxn(ctx context.Context, root string, r kvtree.Request) (a 
 }
 
 // treeSession creates a session without a TTL, so that only a client ends it.
-func (c *Client) treeSession(ctx context.Context, op kvtree.Op, flaw kvtree.Flaw) (kvtree.Answer, error) {
+func (c *nodeClient) treeSession(ctx context.Context, op kvtree.Op, flaw kvtree.Flaw) (kvtree.Answer, error) {
 	delay := c.speed.Fast(time.Duration(op.LockDelay) * time.Millisecond)
 	s := sessionRequest{Behavior: "release", LockDelay: fmt.Sprint(delay.Milliseconds(), "ms")}
 	switch {
@@ -180,7 +182,7 @@ func (c *Client) treeSession(ctx context.Context, op kvtree.Op, flaw kvtree.Flaw
 
 // destroyAndConfirm ends a session. A leader that does not find the session acknowledges without a quorum, and a
 // deposed or new leader may miss it. The outcome is therefore known only once a consistent read finds no session.
-func (c *Client) destroyAndConfirm(ctx context.Context, id string) error {
+func (c *nodeClient) destroyAndConfirm(ctx context.Context, id string) error {
 	if _, err := c.send(ctx, "/v1/session/destroy/"+url.PathEscape(id), ""); err != nil {
 		return err
 	}

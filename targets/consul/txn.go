@@ -26,7 +26,7 @@ type kvOperation struct {
 }
 
 // ReadAll reads several keys atomically.
-func (c *Client) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error) {
+func (c *nodeClient) ReadAll(ctx context.Context, keys []string) ([]mvcc.KV, history.Stamp, error) {
 	var ops []operation
 	for _, key := range keys {
 		ops = append(ops, operation{kvOperation{Verb: "get-or-empty", Key: key}})
@@ -54,7 +54,7 @@ func newest(results []struct{ KV entry }) (at history.Stamp) {
 }
 
 // WriteAll sets keys atomically if none of the keys in read has changed.
-func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
+func (c *nodeClient) WriteAll(ctx context.Context, read []mvcc.KV, values map[string]string) (history.Stamp, error) {
 	var ops []operation
 	for _, kv := range read {
 		if _, set := values[kv.Key]; set {
@@ -79,7 +79,7 @@ func (c *Client) WriteAll(ctx context.Context, read []mvcc.KV, values map[string
 }
 
 // txn executes an atomic transaction.
-func (c *Client) txn(ctx context.Context, query string, ops []operation) ([]struct{ KV entry }, error) {
+func (c *nodeClient) txn(ctx context.Context, query string, ops []operation) ([]struct{ KV entry }, error) {
 	body, err := json.Marshal(ops)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", err, target.ErrNotApplied) // nothing was sent

@@ -40,7 +40,7 @@ func clientFor(t *testing.T, system target.Target, server *httptest.Server) work
 	c, err := system.Dial(t.Context(), fakeNode{addr: server.Listener.Addr().String()})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
-	return c.(*Client)
+	return c.(*nodeClient)
 }
 
 func TestTheDefaultWorkloadTestsThePromise(t *testing.T) {
@@ -69,7 +69,7 @@ func TestADriverForTheStatusOnly(t *testing.T) {
 	require.Equal(t, "n2", s.Leader)
 	c, err := system.Dial(t.Context(), fakeNode{})
 	require.NoError(t, err)
-	require.IsType(t, &Client{}, c)
+	require.IsType(t, &nodeClient{}, c)
 	require.Equal(t, []capability.Name{capability.KV, capability.Leader}, system.Can())
 	require.Zero(t, system.(target.ClientLimiter).MostClients())
 }

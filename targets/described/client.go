@@ -21,8 +21,8 @@ import (
 	"github.com/sunder-dev/sunder/workloads"
 )
 
-// Client calls one member over HTTP. It never retries and follows no redirects, which would call another member.
-type Client struct {
+// nodeClient calls one member over HTTP. It never retries and follows no redirects, which would call another member.
+type nodeClient struct {
 	description   Description
 	base          string
 	transport     *http.Transport
@@ -39,7 +39,7 @@ var (
 )
 
 // identify returns a call with the numbers of the client and of its next request.
-func (c *Client) identify(call Call) Call {
+func (c *nodeClient) identify(call Call) Call {
 	if c.calls == 0 {
 		c.number = clientBase + int(clientCount.Add(1))
 	}
@@ -51,26 +51,26 @@ func (c *Client) identify(call Call) Call {
 var _ interface {
 	workloads.KV
 	workloads.Deleter
-} = (*Client)(nil)
+} = (*nodeClient)(nil)
 
-func newClient(d Description, addr string) *Client {
+func newClient(d Description, addr string) *nodeClient {
 	// One connection suffices, because a client makes one call at a time. Go's transport resends a request only if none
 	// of it was written or it is a GET, and only reads use GET. HTTP_PROXY is ignored, so traffic goes only to members.
 	transport := &http.Transport{MaxIdleConnsPerHost: 1, DisableCompression: true}
-	return &Client{description: d, base: "http://" + addr, transport: transport, http: http.Client{
+	return &nodeClient{description: d, base: "http://" + addr, transport: transport, http: http.Client{
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
 // Close closes the connection.
-func (c *Client) Close() error {
+func (c *nodeClient) Close() error {
 	c.transport.CloseIdleConnections()
 	return nil
 }
 
 // Read returns the value of a key, or nil if there is none.
-func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
+func (c *nodeClient) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	r, call := &c.description.Read, c.identify(Call{Key: key})
 	is, body, err := c.call(ctx, r, call)
 	switch {
@@ -91,13 +91,13 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 }
 
 // Write sets a key.
-func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
+func (c *nodeClient) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	_, _, err := c.call(ctx, &c.description.Write, c.identify(Call{Key: key, Value: value}))
 	return history.Stamp{}, err
 }
 
 // CompareAndSet sets a key if it holds old.
-func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
+func (c *nodeClient) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	r := c.description.CAS
 	if r == nil {
 		return history.Stamp{}, fmt.Errorf("the description has no cas: %w", target.ErrNotApplied) // nothing was sent
@@ -110,7 +110,7 @@ func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (his
 }
 
 // Delete removes a key.
-func (c *Client) Delete(ctx context.Context, key string) error {
+func (c *nodeClient) Delete(ctx context.Context, key string) error {
 	if c.description.Delete == nil {
 		return fmt.Errorf("the description has no delete: %w", target.ErrNotApplied) // nothing was sent
 	}
@@ -133,7 +133,7 @@ func (d *Description) send(ctx context.Context, r *Request, n node.Node, data an
 }
 
 // call sends one request and classifies the response.
-func (c *Client) call(ctx context.Context, r *Request, call Call) (is outcome, answer []byte, err error) {
+func (c *nodeClient) call(ctx context.Context, r *Request, call Call) (is outcome, answer []byte, err error) {
 	code, answer, err := c.ask(ctx, *r, call)
 	if err == nil {
 		is, err = c.description.classify(r, call, code, answer)
@@ -152,7 +152,7 @@ func statusError(r Request, code int, body []byte) error {
 }
 
 // ask sends one request. Its templates get data, which is escaped in the path if it is a [Call].
-func (c *Client) ask(ctx context.Context, r Request, data any) (code int, answer []byte, err error) {
+func (c *nodeClient) ask(ctx context.Context, r Request, data any) (code int, answer []byte, err error) {
 	d, inPath := &c.description, data
 	if call, ok := data.(Call); ok {
 		call.Key, call.Value, call.Old = url.PathEscape(call.Key), url.PathEscape(call.Value), url.PathEscape(call.Old)
@@ -168,7 +168,7 @@ func (c *Client) ask(ctx context.Context, r Request, data any) (code int, answer
 }
 
 // get returns the body at a path, which must be answered with status 200.
-func (c *Client) get(ctx context.Context, path string) ([]byte, error) {
+func (c *nodeClient) get(ctx context.Context, path string) ([]byte, error) {
 	headers, err := c.description.fillHeaders(nil, nil)
 	if err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func (d *Description) fillHeaders(own map[string]string, data any) (http.Header,
 // maxAnswer limits the size of a response.
 const maxAnswer = 1 << 20
 
-func (c *Client) do(
+func (c *nodeClient) do(
 	ctx context.Context, method, path, body string, headers http.Header,
 ) (code int, answer []byte, err error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.base+path, strings.NewReader(body))

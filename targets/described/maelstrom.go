@@ -33,7 +33,7 @@ var transactions = Request{
 }
 
 // transacting is a client of a program that executes transactions.
-type transacting struct{ *Client }
+type transacting struct{ *nodeClient }
 
 var _ interface {
 	workloads.KV
@@ -108,20 +108,20 @@ func (n *numbering) of(key string) string {
 
 // numbered is a client that replaces keys with their numbers.
 type numbered struct {
-	*Client
+	*nodeClient
 	keys *numbering
 }
 
 var _ workloads.KV = (*numbered)(nil)
 
 func (c *numbered) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
-	return c.Client.Read(ctx, c.keys.of(key))
+	return c.nodeClient.Read(ctx, c.keys.of(key))
 }
 
 func (c *numbered) Write(ctx context.Context, key, value string) (history.Stamp, error) {
-	return c.Client.Write(ctx, c.keys.of(key), value)
+	return c.nodeClient.Write(ctx, c.keys.of(key), value)
 }
 
 func (c *numbered) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
-	return c.Client.CompareAndSet(ctx, c.keys.of(key), old, value)
+	return c.nodeClient.CompareAndSet(ctx, c.keys.of(key), old, value)
 }

@@ -56,7 +56,7 @@ func TestRequestsOfAnOperator(t *testing.T) {
 
 	client, err := system.Dial(ctx, n1)
 	require.NoError(t, err)
-	sends("DELETE /k", client.(*Client).Delete(ctx, "k"))
+	sends("DELETE /k", client.(*nodeClient).Delete(ctx, "k"))
 	require.NoError(t, client.Close())
 
 	operator := system.(target.Operator)

@@ -188,11 +188,11 @@ type fakeNode struct {
 func (n fakeNode) Name() string       { return "n1" }
 func (n fakeNode) Addr(string) string { return n.addr }
 
-func dial(t *testing.T, d *Description, url string) *Client {
+func dial(t *testing.T, d *Description, url string) *nodeClient {
 	target, err := New(*d)
 	require.NoError(t, err)
 	c, err := target.Dial(context.Background(), fakeNode{addr: strings.TrimPrefix(url, "http://")})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
-	return c.(*Client)
+	return c.(*nodeClient)
 }

@@ -47,7 +47,7 @@ func TestSunderAgreesWithEtcdOnSettings(t *testing.T) {
 		}
 	}
 	for i, name := range versions {
-		program, err := programs.Program(t.Context(), Recipe(name), runtime.GOARCH, false, io.Discard)
+		program, err := programs.Program(t.Context(), buildRecipe(name), runtime.GOARCH, false, io.Discard)
 		require.NoError(t, err)
 		outcomes := map[string]int{}
 		for n := range *agreementCases {

@@ -40,8 +40,8 @@ const program = "/usr/local/bin/etcd"
 // DefaultVersion is the version tested unless another is named.
 const DefaultVersion = "v3.7.5"
 
-// Recipe returns the instructions for building a version of the server.
-func Recipe(version string) programs.Recipe {
+// buildRecipe returns the instructions for building a version of the server.
+func buildRecipe(version string) programs.Recipe {
 	raft := raftModule
 	if v, err := parse(version); err == nil && v.minor < 6 { // the library was still in etcd's repository
 		raft = "go.etcd.io/etcd/raft/v3"
@@ -62,7 +62,7 @@ func Entry() target.Entry {
 		About:    "etcd 3.4 to 3.7; etcd@v3.5.35 picks a version",
 		Version:  DefaultVersion,
 		Image:    func(version string) string { return "gcr.io/etcd-development/etcd:" + version },
-		Recipe:   Recipe,
+		Recipe:   buildRecipe,
 		WorkTree: workTree,
 		Shell: func(clients []string) string {
 			return "etcdctl --endpoints=" + strings.Join(clients, ",") + " endpoint status"
@@ -70,7 +70,7 @@ func Entry() target.Entry {
 		RandomFlags: randomFlags,
 		Search:      searchSettings,
 		Speed:       speedFor,
-		Bugs:        Bugs(),
+		Bugs:        plantedBugs(),
 		BugsVersion: "v3.6.16",
 		Hazards:     hazards,
 		KnownBugs:   upstreamBugs,
@@ -84,13 +84,13 @@ func Entry() target.Entry {
 				if err != nil {
 					return nil, err
 				}
-				if t.env, err = target.SwitchOn(Bugs(), c.Bugs); err != nil {
+				if t.env, err = target.SwitchOn(plantedBugs(), c.Bugs); err != nil {
 					return nil, err
 				}
 				if err := t.setOthers(c.OtherVersions); err != nil {
 					return nil, err
 				}
-				if err := limits.Check(Recipe, c); err != nil {
+				if err := limits.Check(buildRecipe, c); err != nil {
 					return nil, err
 				}
 				t.limits, t.toolSource = limits, &programs.Checkout{Dir: filepath.Join(c.WorkTree, "etcdutl")}

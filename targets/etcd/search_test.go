@@ -21,7 +21,7 @@ func TestSearchSettings(t *testing.T) {
 		for seed := range uint64(200) {
 			settings := searchSettings(rand.New(rand.NewPCG(seed, 0)), text)
 			limits := strings.FieldsFunc(settings["limits"], func(r rune) bool { return r == ',' })
-			require.NoError(t, Recipe(text).CheckLimits(limits))
+			require.NoError(t, buildRecipe(text).CheckLimits(limits))
 			require.NotRegexp(t, "maxWatchersPerSync.*watchBatchMaxRevs", settings["limits"])
 			flags, _ := csv.NewReader(strings.NewReader(settings["target-flag"])).Read() // none is io.EOF
 			for _, flag := range flags {

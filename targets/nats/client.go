@@ -26,14 +26,14 @@ const (
 	confirmed  = "confirmed"
 )
 
-// Client talks to one server, which forwards to the stream's leader.
-type Client struct {
+// client talks to one server, which forwards to the stream's leader.
+type client struct {
 	conn   *nats.Conn
 	js     jetstream.JetStream
 	stream jetstream.Stream // nil until the first read
 }
 
-var _ workloads.KV = (*Client)(nil)
+var _ workloads.KV = (*client)(nil)
 
 // connect returns a connection that never reconnects, because a resent message could be stored twice.
 func connect(addr string) (*nats.Conn, error) {
@@ -50,7 +50,7 @@ func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
 	return c, nil
 }
 
-func dial(n node.Node) (*Client, error) {
+func dial(n node.Node) (*client, error) {
 	conn, err := connect(n.Addr(portClient))
 	if err != nil {
 		return nil, err
@@ -60,11 +60,11 @@ func dial(n node.Node) (*Client, error) {
 		conn.Close()
 		return nil, err
 	}
-	return &Client{conn: conn, js: js}, nil
+	return &client{conn: conn, js: js}, nil
 }
 
 // Close implements [target.Client].
-func (c *Client) Close() error {
+func (c *client) Close() error {
 	c.conn.Close()
 	return nil
 }
@@ -109,7 +109,7 @@ const errCodeOtherStream jetstream.ErrorCode = 10060
 func subject(key string) string { return keys + strings.ReplaceAll(url.PathEscape(key), ".", "%2E") }
 
 // publish sends a message once, and returns its sequence number in the stream.
-func (c *Client) publish(ctx context.Context, subject, text string, more ...jetstream.PublishOpt) (uint64, error) {
+func (c *client) publish(ctx context.Context, subject, text string, more ...jetstream.PublishOpt) (uint64, error) {
 	if c.conn.IsClosed() { // Publish returns the same error if the connection breaks after sending
 		return 0, fmt.Errorf("%w: %w", nats.ErrConnectionClosed, target.ErrNotApplied) // nothing was sent
 	}
@@ -126,7 +126,7 @@ func (c *Client) publish(ctx context.Context, subject, text string, more ...jets
 // Read returns the value of a key, or nil if there is none. Any server that believes that it leads answers from its
 // own, possibly stale state. Read therefore confirms the value by publishing a message that is accepted only if the key
 // is unchanged. Only a real leader can accept it, because a majority must store it.
-func (c *Client) Read(ctx context.Context, key string) (value *string, at history.Stamp, err error) {
+func (c *client) Read(ctx context.Context, key string) (value *string, at history.Stamp, err error) {
 	if c.stream == nil {
 		if c.stream, err = c.js.Stream(ctx, streamName); err != nil {
 			return nil, at, err
@@ -149,7 +149,7 @@ func (c *Client) Read(ctx context.Context, key string) (value *string, at histor
 }
 
 // Write sets a key.
-func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
+func (c *client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	at, err := c.publish(ctx, subject(key), value)
 	return history.Stamp{Version: at}, err
 }
@@ -169,7 +169,7 @@ const backOff = 2 * time.Millisecond
 
 // CompareAndSet sets a key if it holds old. The stream accepts the message only if the key is unchanged since it was
 // read. Resending it is therefore safe, and the key's next message in the stream shows the outcome.
-func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
+func (c *client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	now, at, err := c.Read(ctx, key)
 	switch {
 	case err != nil:

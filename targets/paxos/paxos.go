@@ -19,8 +19,8 @@ import (
 	"github.com/sunder-dev/sunder/targets/paxos/internal/core"
 )
 
-// Command is the name of the command that runs a member.
-const Command = "paxosd"
+// command is the name of the command that runs a member.
+const command = "paxosd"
 
 // about has each bug's description and the checkers that detect it.
 var about = map[core.Bug][2]string{
@@ -44,8 +44,8 @@ var reproduceRare = map[core.Bug]string{
 	core.MixedQuorum: "--nodes 5 --nemesis partition:halves=1s/100ms --rate 500 --time-limit 30s",
 }
 
-// Bugs returns the bugs that can be planted.
-func Bugs() (all []target.Bug) {
+// plantedBugs returns the bugs that can be planted.
+func plantedBugs() (all []target.Bug) {
 	for _, b := range core.Bugs() {
 		all = append(all, target.Bug{
 			Name: "paxos-" + string(b), Layer: "core", Source: "Lamport, Paxos Made Simple, 2001",
@@ -60,12 +60,12 @@ func Entry() target.Entry {
 	return target.Entry{
 		About: "a built-in Multi-Paxos with classic bugs to plant, or single-decree Paxos without a leader",
 		Self:  true,
-		Role: member.Role(Command, "Paxos", func(flags *flag.FlagSet) func() (member.Begin, error) {
+		Role: member.Role(command, "Paxos", func(flags *flag.FlagSet) func() (member.Begin, error) {
 			decrees := declare(flags)
 			bugs := flags.String("bug", "", "planted bugs, separated by commas; see 'sunder list bugs'")
-			return func() (member.Begin, error) { return Begin(*decrees, *bugs) }
+			return func() (member.Begin, error) { return beginNode(*decrees, *bugs) }
 		}),
-		Bugs:  Bugs(),
+		Bugs:  plantedBugs(),
 		Shell: func(clients []string) string { return "curl http://" + clients[0] + "/status" },
 		New: func(flags *flag.FlagSet) func(target.Config) (target.Target, error) {
 			decrees := declare(flags)
@@ -92,14 +92,14 @@ func declare(flags *flag.FlagSet) *string {
 
 // New returns the target for a mode, [Multi] or [Single], with the named bugs planted.
 func New(decrees string, bugs ...string) (*member.Target, error) {
-	if _, err := Begin(decrees, strings.Join(bugs, ",")); err != nil {
+	if _, err := beginNode(decrees, strings.Join(bugs, ",")); err != nil {
 		return nil, err
 	}
 	if decrees == Single {
-		return &member.Target{Command: Command, Args: []string{"--decrees", decrees}, Leaderless: true, Majority: true}, nil
+		return &member.Target{Command: command, Args: []string{"--decrees", decrees}, Leaderless: true, Majority: true}, nil
 	}
 	t := &member.Target{
-		Command:  Command,
+		Command:  command,
 		Majority: true,
 		Times:    history.Timing{Heartbeat: core.AliveEvery * member.TickTime, Election: core.Silence * member.TickTime},
 		Judges:   []string{"state", "leader"},
@@ -125,8 +125,8 @@ func parse(list string) (bugs []core.Bug, err error) {
 	return bugs, nil
 }
 
-// Begin returns the constructor of a member's core, for a mode and a comma-separated list of bugs.
-func Begin(decrees, bugs string) (member.Begin, error) {
+// beginNode returns the constructor of a member's core, for a mode and a comma-separated list of bugs.
+func beginNode(decrees, bugs string) (member.Begin, error) {
 	planted, err := parse(bugs)
 	switch {
 	case err != nil:

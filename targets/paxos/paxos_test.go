@@ -19,8 +19,8 @@ import (
 
 // The test binary is also the member that the tests launch.
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == Command {
-		set := flag.NewFlagSet(Command, flag.ExitOnError)
+	if len(os.Args) > 1 && os.Args[1] == command {
+		set := flag.NewFlagSet(command, flag.ExitOnError)
 		c, decrees := member.Options(set), declare(set)
 		_ = set.Parse(os.Args[2:]) // exits on error
 		if err := serve(c, *decrees); err != nil {
@@ -45,7 +45,7 @@ func TestConformance(t *testing.T) {
 }
 
 func serve(c *member.Command, decrees string) error {
-	begin, err := Begin(decrees, "")
+	begin, err := beginNode(decrees, "")
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func TestInvalidOptions(t *testing.T) {
 }
 
 func TestBugs(t *testing.T) {
-	for _, b := range Bugs() {
+	for _, b := range plantedBugs() {
 		target, err := New(Multi, b.Name)
 		require.NoError(t, err)
 		require.Equal(t, []string{"--bug", b.Name}, target.Args)

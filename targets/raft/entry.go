@@ -42,7 +42,7 @@ func randomFlags(r *rand.Rand) map[string]string {
 func New(flags map[string]string, bugs ...string) (*Target, error) {
 	set := flag.NewFlagSet("raftd", flag.ContinueOnError)
 	set.SetOutput(io.Discard)
-	n := NodeOptions(set)
+	n := nodeOptions(set)
 	for name, value := range flags {
 		if set.Lookup(name) == nil {
 			return nil, fmt.Errorf("a node has no flag %q; see 'sunder raftd --help'", name)

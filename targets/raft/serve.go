@@ -16,15 +16,15 @@ import (
 	raftnode "github.com/sunder-dev/sunder/targets/raft/internal/node"
 )
 
-// Node holds the flags of one node of the built-in Raft.
-type Node struct {
+// raftNode holds the flags of one node of the built-in Raft.
+type raftNode struct {
 	config          raftnode.Config
 	id, peers, bugs string
 }
 
-// NodeOptions declares the flags of a node.
-func NodeOptions(f *flag.FlagSet) *Node {
-	n := &Node{config: raftnode.DefaultConfig()}
+// nodeOptions declares the flags of a node.
+func nodeOptions(f *flag.FlagSet) *raftNode {
+	n := &raftNode{config: raftnode.DefaultConfig()}
 	cfg := &n.config
 	f.StringVar(&n.id, "id", "", "this node: n1, n2, ...")
 	f.StringVar(&n.peers, "peers", "", "all nodes, as n1=host:port,n2=host:port,...; this node listens on its own")
@@ -52,7 +52,7 @@ func NodeOptions(f *flag.FlagSet) *Node {
 }
 
 // Config returns the configuration from the parsed flags. An error is a usage error.
-func (n *Node) Config() (c raftnode.Config, err error) {
+func (n *raftNode) Config() (c raftnode.Config, err error) {
 	c = n.config
 	if c.Peers, err = parsePeers(n.peers); err != nil {
 		return c, err
@@ -64,8 +64,8 @@ func (n *Node) Config() (c raftnode.Config, err error) {
 	return c, err
 }
 
-// Serve runs a node until ctx is done or the harness that started it exits. It logs to out.
-func Serve(ctx context.Context, c raftnode.Config, out io.Writer) error {
+// serve runs a node until ctx is done or the harness that started it exits. It logs to out.
+func serve(ctx context.Context, c raftnode.Config, out io.Writer) error {
 	ctx, err := node.Watchdog(ctx)
 	if err != nil {
 		return err
@@ -86,10 +86,10 @@ POST /kv/{key}/cas, GET /status.`,
 		Example: `  sunder raftd --id n1 --peers n1=127.0.0.1:7001 --client 127.0.0.1:8001 --dir /tmp/n1
   curl -X PUT -d '{"value": "1"}' http://127.0.0.1:8001/kv/x`,
 		New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
-			n := NodeOptions(flags)
+			n := nodeOptions(flags)
 			return func([]string) (target.Serve, error) {
 				c, err := n.Config()
-				return func(ctx context.Context, _, log io.Writer) error { return Serve(ctx, c, log) }, err
+				return func(ctx context.Context, _, log io.Writer) error { return serve(ctx, c, log) }, err
 			}
 		},
 	}
@@ -99,13 +99,13 @@ POST /kv/{key}/cas, GET /status.`,
 // binary, so programs and tests that use the built-in Raft must call it first in main or TestMain.
 func ServeIfNode() {
 	builtin.ServeIfNode("raftd", func(set *flag.FlagSet) func() error {
-		n := NodeOptions(set)
+		n := nodeOptions(set)
 		return func() error {
 			c, err := n.Config()
 			if err != nil {
 				return err
 			}
-			return Serve(context.Background(), c, os.Stderr)
+			return serve(context.Background(), c, os.Stderr)
 		}
 	})
 }

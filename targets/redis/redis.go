@@ -51,13 +51,13 @@ func Entry() target.Entry {
 		About:     "Redis with Sentinel, as installed on this machine; a failover can lose acknowledged writes",
 		Installed: true,
 		Role: &target.Subcommand{
-			Name: Command, About: "Run a Redis server with a sentinel beside it, as one member of a cluster",
+			Name: subcommand, About: "Run a Redis server with a sentinel beside it, as one member of a cluster",
 			Help: `'sunder run --target redis'
 starts such members itself; start one yourself to debug it. Both programs must be on PATH.`,
 			Example:   "  sunder redisd --server 127.0.0.1:7001 --sentinel 127.0.0.1:8001 --servers 127.0.0.1:7001 --dir /tmp",
 			Arguments: "-- [FLAGS OF REDIS-SERVER]",
 			New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
-				m := Options(flags)
+				m := serverOptions(flags)
 				return func(more []string) (target.Serve, error) {
 					return func(ctx context.Context, out, _ io.Writer) error { return m.Serve(ctx, more, out) }, nil
 				}
@@ -135,8 +135,8 @@ func (*Target) Timing() history.Timing {
 // Ports implements [target.Target].
 func (*Target) Ports() []string { return []string{portServer, portSentinel} }
 
-// Command is the name of the command that runs a member.
-const Command = "redisd"
+// subcommand is the name of the command that runs a member.
+const subcommand = "redisd"
 
 // Spec implements [target.Target]. The first member is the initial primary.
 func (t *Target) Spec(p node.Placement) node.Spec {
@@ -149,7 +149,7 @@ func (t *Target) Spec(p node.Placement) node.Spec {
 		}
 	}
 	command := []string{
-		Command, "--server", self.Addr[portServer], "--sentinel", self.Addr[portSentinel], "--dir", p.DataDir,
+		subcommand, "--server", self.Addr[portServer], "--sentinel", self.Addr[portSentinel], "--dir", p.DataDir,
 		"--servers", strings.Join(servers, ","), "--",
 		"--min-replicas-to-write", strconv.Itoa(t.MinReplicas), "--min-replicas-max-lag", "1",
 	}

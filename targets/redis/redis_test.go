@@ -58,7 +58,7 @@ func TestDefiniteFailures(t *testing.T) {
 
 // A member's configuration is written only once, because Redis later stores its own state in those files.
 func TestConfigure(t *testing.T) {
-	m := &Member{server: "127.0.0.1:7001", sentinel: "127.0.0.1:8001", servers: "127.0.0.2:7001,127.0.0.1:7001,127.0.0.3:7001", dir: t.TempDir()}
+	m := &member{server: "127.0.0.1:7001", sentinel: "127.0.0.1:8001", servers: "127.0.0.2:7001,127.0.0.1:7001,127.0.0.3:7001", dir: t.TempDir()}
 	require.NoError(t, m.configure())
 	server, err := os.ReadFile(filepath.Join(m.dir, "server.conf"))
 	require.NoError(t, err)
@@ -73,8 +73,8 @@ func TestConfigure(t *testing.T) {
 	server, err = os.ReadFile(m.file("server"))
 	require.NoError(t, err)
 	require.Equal(t, "learned", string(server))
-	for _, spoil := range []func(*Member){
-		func(m *Member) { m.server = "x" }, func(m *Member) { m.sentinel = "x" }, func(m *Member) { m.servers = "x" },
+	for _, spoil := range []func(*member){
+		func(m *member) { m.server = "x" }, func(m *member) { m.sentinel = "x" }, func(m *member) { m.servers = "x" },
 	} {
 		bad := *m
 		spoil(&bad)
@@ -83,7 +83,7 @@ func TestConfigure(t *testing.T) {
 }
 
 func TestValuesSurviveTheConfiguration(t *testing.T) {
-	m := &Member{server: "127.0.0.1:7001", sentinel: "127.0.0.1:8001", servers: "127.0.0.1:7001"}
+	m := &member{server: "127.0.0.1:7001", sentinel: "127.0.0.1:8001", servers: "127.0.0.1:7001"}
 	parent := t.TempDir()
 	m.dir = filepath.Join(parent, `jörg's "data"\n`)
 	require.NoError(t, os.Mkdir(m.dir, 0o700))

@@ -18,14 +18,14 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// Member holds the flags of one member, which is a server and a sentinel.
-type Member struct {
+// member holds the flags of one member, which is a server and a sentinel.
+type member struct {
 	server, sentinel, servers, dir string
 }
 
-// Options declares the flags of a member.
-func Options(f *flag.FlagSet) *Member {
-	m := &Member{}
+// serverOptions declares the flags of a member.
+func serverOptions(f *flag.FlagSet) *member {
+	m := &member{}
 	f.StringVar(&m.server, "server", "", "where the server listens, host:port")
 	f.StringVar(&m.sentinel, "sentinel", "", "where the sentinel listens, host:port")
 	f.StringVar(&m.servers, "servers", "", "all servers, as host:port,host:port,...; the first is the initial primary")
@@ -35,7 +35,7 @@ func Options(f *flag.FlagSet) *Member {
 
 // Serve runs a member until ctx is done, the harness exits, or its server or sentinel exits. It passes the flags in
 // more to the server.
-func (m *Member) Serve(ctx context.Context, more []string, out io.Writer) error {
+func (m *member) Serve(ctx context.Context, more []string, out io.Writer) error {
 	if err := m.configure(); err != nil {
 		return err
 	}
@@ -85,11 +85,11 @@ func quote(value string) string {
 	return `"` + b.String() + `"`
 }
 
-func (m *Member) file(of string) string { return filepath.Join(m.dir, of+".conf") }
+func (m *member) file(of string) string { return filepath.Join(m.dir, of+".conf") }
 
 // configure writes the configuration files on the first start only, because the server and the sentinel later store
 // their state in them.
-func (m *Member) configure() error {
+func (m *member) configure() error {
 	host, port, err := net.SplitHostPort(m.server)
 	if err != nil {
 		return fmt.Errorf("--server: %w", err)

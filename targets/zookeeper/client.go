@@ -23,8 +23,8 @@ const sessionTime = 4 * time.Second
 // dialTime bounds one attempt to connect.
 const dialTime = time.Second
 
-// Client is a session with one server.
-type Client struct {
+// client is a session with one server.
+type client struct {
 	addr        string
 	consistency Consistency
 
@@ -36,17 +36,17 @@ type Client struct {
 var _ interface {
 	workloads.KV
 	workloads.Waiter
-} = (*Client)(nil)
+} = (*client)(nil)
 
 // Dial implements [target.Target]. Nothing is sent yet.
 func (t *Target) Dial(_ context.Context, n node.Node) (target.Client, error) {
-	return &Client{addr: n.Addr(portClient), consistency: t.Consistency}, nil
+	return &client{addr: n.Addr(portClient), consistency: t.Consistency}, nil
 }
 
 var errClosed = errors.New("the client is closed")
 
 // conn returns the connection, which it opens on first use.
-func (c *Client) conn() (*zk.Conn, error) {
+func (c *client) conn() (*zk.Conn, error) {
 	if c.closed {
 		return nil, errClosed
 	}
@@ -61,7 +61,7 @@ func (c *Client) conn() (*zk.Conn, error) {
 }
 
 // Close ends the session.
-func (c *Client) Close() error {
+func (c *client) Close() error {
 	c.closed = true
 	if c.session != nil {
 		c.session.end(!c.broken)
@@ -206,7 +206,7 @@ func within[T any](ctx context.Context, call func() (T, error)) (T, error) {
 }
 
 // clientCall makes a library call on a client's connection, and classifies its error.
-func clientCall[T any](ctx context.Context, c *Client, call func(*zk.Conn) (T, error)) (T, error) {
+func clientCall[T any](ctx context.Context, c *client, call func(*zk.Conn) (T, error)) (T, error) {
 	conn, err := c.conn()
 	if err != nil {
 		var none T
@@ -231,13 +231,13 @@ func path(key string) string { return "/" + url.PathEscape(key) }
 const fenceNode = "sunder-fence"
 
 // fence writes a dummy znode, so that the client's next read sees every write that completed before.
-func (c *Client) fence(ctx context.Context) error {
+func (c *client) fence(ctx context.Context) error {
 	_, err := c.Write(ctx, fenceNode, "")
 	return err
 }
 
 // Read returns the value of a key, or nil if there is none.
-func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
+func (c *client) Read(ctx context.Context, key string) (*string, history.Stamp, error) {
 	if err := c.catchUp(ctx, key); err != nil {
 		return nil, history.Stamp{}, err
 	}
@@ -249,7 +249,7 @@ func (c *Client) Read(ctx context.Context, key string) (*string, history.Stamp, 
 }
 
 // Await sets a watch, and reports whether the key changed after version.
-func (c *Client) Await(
+func (c *client) Await(
 	ctx context.Context, key string, version uint64, patience time.Duration,
 ) (woken bool, err error) {
 	type watch struct {
@@ -292,7 +292,7 @@ func (c *Client) Await(
 }
 
 // catchUp brings the server up to date, as far as the consistency mode requires.
-func (c *Client) catchUp(ctx context.Context, key string) (err error) {
+func (c *client) catchUp(ctx context.Context, key string) (err error) {
 	switch c.consistency {
 	case Linear:
 		err = c.fence(ctx)
@@ -303,7 +303,7 @@ func (c *Client) catchUp(ctx context.Context, key string) (err error) {
 }
 
 // get reads a key from the server's local state. It returns nil for a missing key.
-func (c *Client) get(ctx context.Context, key string) (*string, *zk.Stat, error) {
+func (c *client) get(ctx context.Context, key string) (*string, *zk.Stat, error) {
 	type node struct {
 		data []byte
 		stat *zk.Stat
@@ -323,7 +323,7 @@ func (c *Client) get(ctx context.Context, key string) (*string, *zk.Stat, error)
 }
 
 // Write sets a key.
-func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
+func (c *client) Write(ctx context.Context, key, value string) (history.Stamp, error) {
 	for {
 		at, err := c.set(ctx, key, value, -1)
 		if !errors.Is(err, zk.ErrNoNode) {
@@ -339,7 +339,7 @@ func (c *Client) Write(ctx context.Context, key, value string) (history.Stamp, e
 }
 
 // set writes an existing key if it has the given version. Version -1 matches any.
-func (c *Client) set(ctx context.Context, key, value string, version int32) (history.Stamp, error) {
+func (c *client) set(ctx context.Context, key, value string, version int32) (history.Stamp, error) {
 	stat, err := clientCall(ctx, c, func(conn *zk.Conn) (*zk.Stat, error) {
 		return conn.Set(path(key), []byte(value), version)
 	})
@@ -351,7 +351,7 @@ func (c *Client) set(ctx context.Context, key, value string, version int32) (his
 
 // CompareAndSet sets a key if it holds old. ZooKeeper compares versions, not values, so this reads the key and then
 // writes it if its version is unchanged.
-func (c *Client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
+func (c *client) CompareAndSet(ctx context.Context, key, old, value string) (history.Stamp, error) {
 	now, stat, err := c.get(ctx, key)
 	if err == nil && (now == nil || *now != old) && c.consistency != Local {
 		// The local read may be stale, so confirm the mismatch.

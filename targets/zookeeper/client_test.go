@@ -70,7 +70,7 @@ func TestACallThatIsGivenUp(t *testing.T) {
 
 // A client that was closed before its first call has sent nothing.
 func TestClosedAtOnce(t *testing.T) {
-	c := &Client{addr: "127.0.0.1:1"}
+	c := &client{addr: "127.0.0.1:1"}
 	require.NoError(t, c.Close())
 	_, err := c.Write(t.Context(), "k", "1")
 	require.ErrorIs(t, err, target.ErrNotApplied)
@@ -87,7 +87,7 @@ func TestACallBeforeThereIsASession(t *testing.T) {
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
-	c := &Client{addr: l.Addr().String()}
+	c := &client{addr: l.Addr().String()}
 	for range 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		_, err = c.Write(ctx, "k", "1")

@@ -18,15 +18,15 @@ import (
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
-// Server holds the flags of one server.
-type Server struct {
+// server holds the flags of one server.
+type server struct {
 	id                   int
 	servers, client, dir string
 }
 
-// Options declares the flags of a server.
-func Options(f *flag.FlagSet) *Server {
-	s := &Server{}
+// options declares the flags of a server.
+func options(f *flag.FlagSet) *server {
+	s := &server{}
 	f.IntVar(&s.id, "id", 0, "this server: 1, 2, ...")
 	f.StringVar(&s.servers, "servers", "", "all servers, as ID=HOST:PEER_PORT:ELECTION_PORT,...")
 	f.StringVar(&s.client, "client", "", "where to listen for clients, host:port")
@@ -35,7 +35,7 @@ func Options(f *flag.FlagSet) *Server {
 }
 
 // check validates the flags and the extra lines for zoo.cfg.
-func (s *Server) check(more []string) error {
+func (s *server) check(more []string) error {
 	if _, _, err := net.SplitHostPort(s.client); err != nil {
 		return fmt.Errorf("--client: %w", err)
 	}
@@ -65,7 +65,7 @@ func (s *Server) check(more []string) error {
 }
 
 // Serve runs a server until ctx is done, the harness exits, or the server exits. It adds the lines in more to zoo.cfg.
-func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error {
+func (s *server) Serve(ctx context.Context, more []string, out io.Writer) error {
 	p, err := find()
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (s *Server) Serve(ctx context.Context, more []string, out io.Writer) error 
 }
 
 // config returns the server's zoo.cfg. ZooKeeper turns unknown keys into system properties.
-func (s *Server) config(more []string) string {
+func (s *server) config(more []string) string {
 	host, port, _ := net.SplitHostPort(s.client) // it was checked
 	lines := []string{
 		"dataDir=" + strings.ReplaceAll(s.dir, `\`, `\\`),

@@ -12,7 +12,7 @@ import (
 )
 
 func TestConfig(t *testing.T) {
-	s := &Server{id: 2, servers: "1=10.0.0.1:7001:7002,2=10.0.0.2:7001:7002", client: "10.0.0.2:7003", dir: "/data"}
+	s := &server{id: 2, servers: "1=10.0.0.1:7001:7002,2=10.0.0.2:7001:7002", client: "10.0.0.2:7003", dir: "/data"}
 	require.NoError(t, s.check([]string{"snapCount=500"}))
 	require.Equal(t, `dataDir=/data
 clientPortAddress=10.0.0.2
@@ -111,7 +111,7 @@ func TestAServerThatEnds(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "java"), []byte("#!/bin/sh\necho \"$@\"\n"), 0o700))
 	require.NoError(t, os.Mkdir(filepath.Join(home, "lib"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(home, "lib", "zookeeper-3.9.2.jar"), nil, 0o600))
-	s := &Server{id: 1, servers: "1=127.0.0.1:1:2", client: "127.0.0.1:3", dir: t.TempDir()}
+	s := &server{id: 1, servers: "1=127.0.0.1:1:2", client: "127.0.0.1:3", dir: t.TempDir()}
 	require.ErrorContains(t, s.Serve(t.Context(), nil, io.Discard), "the server ended")
 	id, err := os.ReadFile(filepath.Join(s.dir, "myid"))
 	require.NoError(t, err)
@@ -119,7 +119,7 @@ func TestAServerThatEnds(t *testing.T) {
 }
 
 func TestConfigIsASCII(t *testing.T) {
-	s := &Server{id: 1, servers: "1=h:1:2", client: "h:3", dir: "/jörg's data\\n\n🙂"}
+	s := &server{id: 1, servers: "1=h:1:2", client: "h:3", dir: "/jörg's data\\n\n🙂"}
 	config := s.config([]string{`name=é\t`})
 	require.Contains(t, config, `dataDir=/j\u00f6rg's data\\n\u000a\ud83d\ude42`+"\n")
 	require.Contains(t, config, `name=\u00e9\t`+"\n", "a line of the user's keeps its own escapes")

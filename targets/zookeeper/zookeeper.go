@@ -56,8 +56,8 @@ const (
 
 var consistencies = []Consistency{Linear, Sync, Local}
 
-// Command is the name of the command that runs a server.
-const Command = "zookeeperd"
+// subcommand is the name of the command that runs a server.
+const subcommand = "zookeeperd"
 
 // Entry returns the catalogue entry of ZooKeeper.
 func Entry() target.Entry {
@@ -73,7 +73,7 @@ func Entry() target.Entry {
 			return p.files()
 		},
 		Role: &target.Subcommand{
-			Name: Command, About: "Run a ZooKeeper server, as one of an ensemble",
+			Name: subcommand, About: "Run a ZooKeeper server, as one of an ensemble",
 			Help: `'sunder run --target zookeeper'
 starts such servers itself; start one yourself to debug it. It needs java on PATH, and ZooKeeper
 from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME says.`,
@@ -81,7 +81,7 @@ from Debian's package libzookeeper-java, from Homebrew, or where ZOOKEEPER_HOME 
   echo srvr | nc 127.0.0.1 2181`,
 			Arguments: "-- [NAME=VALUE OF ZOO.CFG]",
 			New: func(flags *flag.FlagSet) func([]string) (target.Serve, error) {
-				s := Options(flags)
+				s := options(flags)
 				return func(more []string) (target.Serve, error) {
 					return func(ctx context.Context, out, _ io.Writer) error { return s.Serve(ctx, more, out) }, s.check(more)
 				}
@@ -170,7 +170,7 @@ func (*Target) Ports() []string { return []string{portPeer, portElection, portCl
 // Spec implements [target.Target].
 func (t *Target) Spec(p node.Placement) node.Spec {
 	var servers []string
-	command := []string{Command}
+	command := []string{subcommand}
 	for i, m := range p.Members {
 		_, election, _ := net.SplitHostPort(m.Addr[portElection])
 		servers = append(servers, fmt.Sprintf("%d=%s:%s", i+1, m.Addr[portPeer], election))
@@ -228,7 +228,7 @@ func (t *Target) Ready(ctx context.Context, n node.Node) error {
 		return err
 	}
 	defer c.Close()
-	return c.(*Client).fence(ctx)
+	return c.(*client).fence(ctx)
 }
 
 // Status implements [target.StatusReporter]. A follower does not report its leader, so Status uses the server that

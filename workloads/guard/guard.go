@@ -55,7 +55,7 @@ func (g *Guard) Write(w Write) error {
 	defer g.mu.Unlock()
 	highest := g.highest[w.Lock]
 	accepted := !g.fencing || w.Token >= highest
-	output, err := json.Marshal(Line{Guarded: &history.Guarded{
+	output, err := json.Marshal(outputLine{Guarded: &history.Guarded{
 		Seq: g.seq + 1, Process: w.Process, Lock: w.Lock, Token: w.Token,
 		Highest: highest, Value: w.Value, Accepted: accepted,
 	}})
@@ -73,8 +73,8 @@ func (g *Guard) Write(w Write) error {
 	return nil
 }
 
-// Line is a line that a guard prints.
-type Line struct {
+// outputLine is a line that a guard prints.
+type outputLine struct {
 	Guarded *history.Guarded `json:"guarded,omitempty"`
 }
 

@@ -34,7 +34,7 @@ func TestGuard(t *testing.T) {
 		require.Equal(t, fencing, errors.Is(err, ErrStale))
 		var reported []history.Guarded
 		for line := range strings.Lines(out.String()) {
-			var l Line
+			var l outputLine
 			require.NoError(t, json.Unmarshal([]byte(line), &l))
 			reported = append(reported, *l.Guarded)
 		}

@@ -47,7 +47,7 @@ type Recipe string
 const (
 	// Own is the target's own lock: that of its client library, or its documented algorithm.
 	Own Recipe = "own"
-	// Lease is a lease record in a key, for any target with compare-and-set; see [NewLeases].
+	// Lease is a lease record in a key, for any target with compare-and-set; see [newLeases].
 	Lease Recipe = "lease"
 	// ClientGo is Lease with the tokens of Kubernetes' client-go, which count the changes of holder (leaseTransitions).
 	// A client that loses a lease and retakes it before any other client does gets the same token again.
@@ -71,8 +71,8 @@ type Lost struct {
 	Monotonic int64 `json:"monotonic_ns"`
 }
 
-// Line is a line that a holder prints.
-type Line struct {
+// outputLine is a line that a holder prints.
+type outputLine struct {
 	Lost *Lost `json:"lost,omitempty"`
 }
 
@@ -124,8 +124,8 @@ var (
 	errLost  = errors.New("the process learned that it lost the lock or leadership")
 )
 
-// Holder executes the calls of several logical processes, each with its own locker.
-type Holder struct {
+// holder executes the calls of several logical processes, each with its own locker.
+type holder struct {
 	// open returns a new locker for a process.
 	open  func(process int) (target.Locker, error)
 	guard *guard.Client
@@ -160,13 +160,16 @@ type tenure struct {
 // idle is the time without a call after which a process releases its locks, because its caller may be gone.
 const idle = 15 * time.Second
 
-// New returns a holder whose processes get their lockers from open. It logs lost locks to out, with times from now.
-func New(open func(process int) (target.Locker, error), g *guard.Client, now func() int64, out io.Writer) *Holder {
-	return &Holder{open: open, guard: g, now: now, out: out, processes: map[int]*process{}}
+// newHolder returns a holder whose processes get their lockers from open. It logs lost locks to out, with times from
+// now.
+func newHolder(
+	open func(process int) (target.Locker, error), g *guard.Client, now func() int64, out io.Writer,
+) *holder {
+	return &holder{open: open, guard: g, now: now, out: out, processes: map[int]*process{}}
 }
 
 // Call executes a call.
-func (h *Holder) Call(ctx context.Context, c Call) Reply {
+func (h *holder) Call(ctx context.Context, c Call) Reply {
 	p := h.process(c.Process)
 	p.calling.Lock()
 	defer p.calling.Unlock()
@@ -194,7 +197,7 @@ func (h *Holder) Call(ctx context.Context, c Call) Reply {
 
 func failed(o Outcome, err error) Reply { return Reply{Outcome: o, Err: err.Error()} }
 
-func (h *Holder) process(n int) *process {
+func (h *holder) process(n int) *process {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	p := h.processes[n]
@@ -205,7 +208,7 @@ func (h *Holder) process(n int) *process {
 	return p
 }
 
-func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
+func (h *holder) take(ctx context.Context, p *process, c Call) Reply {
 	if p.held[c.Lock] != nil {
 		return failed(NotDone, errHolds)
 	}
@@ -230,7 +233,7 @@ func (h *Holder) take(ctx context.Context, p *process, c Call) Reply {
 	return Reply{Outcome: Done, Token: t.token}
 }
 
-func (h *Holder) begin(ctx context.Context, p *process, c Call) (target.Tenure, error) {
+func (h *holder) begin(ctx context.Context, p *process, c Call) (target.Tenure, error) {
 	if e, ok := p.locker.(target.Elector); ok && c.F == Campaign {
 		return e.Campaign(ctx, c.Lock, fmt.Sprint(c.Process))
 	}
@@ -238,7 +241,7 @@ func (h *Holder) begin(ctx context.Context, p *process, c Call) (target.Tenure, 
 }
 
 // watch logs the loss of a tenure, and releases the tenure if its process is idle.
-func (h *Holder) watch(p *process, t *tenure, lock string) {
+func (h *holder) watch(p *process, t *tenure, lock string) {
 	look := time.NewTicker(idle / 4)
 	defer look.Stop()
 	for {
@@ -255,14 +258,14 @@ func (h *Holder) watch(p *process, t *tenure, lock string) {
 }
 
 // logLoss logs the loss of the tenure that c started, unless it was released first.
-func (h *Holder) logLoss(t *tenure, c Call) {
+func (h *holder) logLoss(t *tenure, c Call) {
 	at := h.now()
 	select {
 	case <-t.over: // some systems report a released lock as lost
 		return
 	default:
 	}
-	line, err := json.Marshal(Line{Lost: &Lost{Process: c.Process, Lock: c.Lock, Token: t.token, Monotonic: at}})
+	line, err := json.Marshal(outputLine{Lost: &Lost{Process: c.Process, Lock: c.Lock, Token: t.token, Monotonic: at}})
 	if err != nil {
 		return // cannot fail
 	}
@@ -272,7 +275,7 @@ func (h *Holder) logLoss(t *tenure, c Call) {
 }
 
 // write writes to the guarded resource, unless the process knows that it has lost the lock.
-func (h *Holder) write(ctx context.Context, p *process, c Call) Reply {
+func (h *holder) write(ctx context.Context, p *process, c Call) Reply {
 	t := p.held[c.Lock]
 	if t == nil {
 		return failed(NotDone, errIdle)
@@ -300,7 +303,7 @@ func (h *Holder) write(ctx context.Context, p *process, c Call) Reply {
 	return r
 }
 
-func (h *Holder) release(ctx context.Context, p *process, c Call) Reply {
+func (h *holder) release(ctx context.Context, p *process, c Call) Reply {
 	t := p.held[c.Lock]
 	if t == nil {
 		return failed(NotDone, errIdle)
@@ -321,7 +324,7 @@ func (h *Holder) release(ctx context.Context, p *process, c Call) Reply {
 }
 
 // dropIdle releases the locks of a process that has been idle for too long.
-func (h *Holder) dropIdle(p *process, t *tenure, lock string) {
+func (h *holder) dropIdle(p *process, t *tenure, lock string) {
 	if !p.calling.TryLock() {
 		return // a call is in progress
 	}
@@ -334,7 +337,7 @@ func (h *Holder) dropIdle(p *process, t *tenure, lock string) {
 const dropTimeout = 2 * time.Second
 
 // drop releases a process's locks and closes its locker. The caller holds p.calling.
-func (h *Holder) drop(p *process) {
+func (h *holder) drop(p *process) {
 	var held []*tenure
 	for name, t := range p.held {
 		select {
@@ -363,7 +366,7 @@ func (h *Holder) drop(p *process) {
 }
 
 // Close ends all processes, and waits until they have released their locks.
-func (h *Holder) Close() {
+func (h *holder) Close() {
 	h.mu.Lock()
 	all := slices.Collect(maps.Values(h.processes))
 	clear(h.processes)

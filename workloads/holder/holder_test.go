@@ -74,7 +74,7 @@ func (f *fakeLocker) isClosed() bool {
 
 // holding is a holder over fake lockers, and a real guard.
 type holding struct {
-	*Holder
+	*holder
 	refuse  bool
 	lockers []*fakeLocker
 	out     *bytes.Buffer
@@ -91,7 +91,7 @@ func newHolding(t *testing.T) *holding {
 		return l, nil
 	}
 	client := guard.NewClient(strings.TrimPrefix(g.URL, "http://"))
-	h.Holder = New(open, client, func() int64 { return 42 }, h.out)
+	h.holder = newHolder(open, client, func() int64 { return 42 }, h.out)
 	t.Cleanup(h.Close)
 	return h
 }
@@ -127,7 +127,7 @@ func TestHolderNotifiedOfLoss(t *testing.T) {
 			require.Equal(t, Reply{Outcome: Done, Token: 2}, h.do(t, Acquire, 7, 0))
 			require.Len(t, h.lockers, 2)
 			h.Close()
-			var logged Line
+			var logged outputLine
 			require.NoError(t, json.Unmarshal(h.out.Bytes(), &logged), "exactly one line")
 			require.Equal(t, &Lost{Process: 7, Lock: "a", Token: 1, Monotonic: 42}, logged.Lost)
 		})
@@ -216,7 +216,7 @@ func TestAnIdleProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refuse, token := false, uint64(0)
 		l := &fakeLocker{token: &token, refuse: &refuse}
-		h := New(func(int) (target.Locker, error) { return l, nil }, nil, func() int64 { return 0 }, &bytes.Buffer{})
+		h := newHolder(func(int) (target.Locker, error) { return l, nil }, nil, func() int64 { return 0 }, &bytes.Buffer{})
 		call := func(f string) Reply {
 			return h.Call(t.Context(), Call{F: f, Process: 1, Lock: "a", Timeout: time.Second})
 		}

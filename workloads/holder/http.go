@@ -14,7 +14,7 @@ import (
 )
 
 // ServeHTTP accepts a [Call] by POST and responds with a [Reply].
-func (h *Holder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (h *holder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		return // a readiness probe
 	}

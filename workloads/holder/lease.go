@@ -50,9 +50,9 @@ const (
 	retryShare    = 2. / 15
 )
 
-// NewLeases returns a locker with the identity who. It connects to member first, and moves to the next member after an
+// newLeases returns a locker with the identity who. It connects to member first, and moves to the next member after an
 // error. The recipe is [Lease] or [ClientGo].
-func NewLeases(
+func newLeases(
 	recipe Recipe, dial func(ctx context.Context, member int) (target.Client, error), members, first int,
 	ttl time.Duration, who string,
 ) target.Locker {
@@ -138,12 +138,12 @@ func (l *leases) set(ctx context.Context, name string, old, to record) error {
 	return err
 }
 
-// Prepare creates an empty record for each lock that has none, because a compare-and-set needs an existing value. It
+// prepare creates an empty record for each lock that has none, because a compare-and-set needs an existing value. It
 // never repeats a write that may have been sent: a delayed write would take the lock from its holder.
-func Prepare(
+func prepare(
 	ctx context.Context, dial func(ctx context.Context, member int) (target.Client, error), members int, names []string,
 ) error {
-	l := NewLeases(Lease, dial, members, 0, prepareTime, "").(*leases)
+	l := newLeases(Lease, dial, members, 0, prepareTime, "").(*leases)
 	defer func() { _ = l.Close(ctx) }() // only closes connections
 	for _, name := range names {
 		for maybeSent := false; ; {

@@ -88,11 +88,11 @@ func (s *store) CompareAndSet(_ context.Context, key, old, value string) (at his
 
 const ttl = 3 * time.Second
 
-func leasesOf(s *store, who string) target.Locker { return NewLeases(Lease, s.dial, 3, 0, ttl, who) }
+func leasesOf(s *store, who string) target.Locker { return newLeases(Lease, s.dial, 3, 0, ttl, who) }
 
 func prepared(t *testing.T) *store {
 	s := newStore()
-	require.NoError(t, Prepare(t.Context(), s.dial, 3, []string{"a"}))
+	require.NoError(t, prepare(t.Context(), s.dial, 3, []string{"a"}))
 	return s
 }
 
@@ -136,7 +136,7 @@ func TestTheTokenOfClientGoRepeats(t *testing.T) {
 		t.Run(string(recipe), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := prepared(t)
-				one := NewLeases(recipe, s.dial, 3, 0, ttl, "one")
+				one := newLeases(recipe, s.dial, 3, 0, ttl, "one")
 				first, err := one.Acquire(t.Context(), "a")
 				require.NoError(t, err)
 				s.cut(true)
@@ -160,7 +160,7 @@ func TestTheTokenOfClientGoRepeats(t *testing.T) {
 func TestLateRenewalIsNotANewTenure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := prepared(t)
-		one := NewLeases(ClientGo, s.dial, 3, 0, ttl, "one")
+		one := newLeases(ClientGo, s.dial, 3, 0, ttl, "one")
 		lost, err := one.Acquire(t.Context(), "a")
 		require.NoError(t, err)
 		s.cut(true)
@@ -245,7 +245,7 @@ func exclude(t *testing.T, recipe Recipe, seed uint64) (repeated int) {
 	for i := range 4 {
 		wait.Go(func() {
 			who := fmt.Sprint("p", i)
-			l := NewLeases(recipe, s.dial, 3, 0, ttl, who)
+			l := newLeases(recipe, s.dial, 3, 0, ttl, who)
 			defer func() { _ = l.Close(t.Context()) }()
 			for range 5 {
 				ctx, cancel := context.WithTimeout(t.Context(), 4*ttl)
@@ -298,7 +298,7 @@ func TestPrepare(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		require.ErrorContains(t, Prepare(ctx, s.dial, 3, []string{"a"}), "a could not be prepared")
+		require.ErrorContains(t, prepare(ctx, s.dial, 3, []string{"a"}), "a could not be prepared")
 		require.Zero(t, s.writes)
 
 		s, tries = newStore(), 0
@@ -309,8 +309,8 @@ func TestPrepare(t *testing.T) {
 			}
 			return nil, nil
 		}
-		require.NoError(t, Prepare(t.Context(), s.dial, 3, []string{"a", "b"}))
-		require.NoError(t, Prepare(t.Context(), s.dial, 3, []string{"a", "b"}))
+		require.NoError(t, prepare(t.Context(), s.dial, 3, []string{"a", "b"}))
+		require.NoError(t, prepare(t.Context(), s.dial, 3, []string{"a", "b"}))
 		require.Equal(t, 2, s.writes)
 	})
 	_, err := leasesOf(newStore(), "one").Acquire(canceled(t), "a")

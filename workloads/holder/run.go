@@ -16,7 +16,7 @@ import (
 // Run runs a holder of a target's locks, and serves until ctx ends.
 func Run(ctx context.Context, c Config, target target.Target, out io.Writer) error {
 	impl := lockImplOf(c, target)
-	h := New(impl.open, guard.NewClient(c.Guard), node.Monotonic, out)
+	h := newHolder(impl.open, guard.NewClient(c.Guard), node.Monotonic, out)
 	defer h.Close()
 	var prepared atomic.Bool
 	serving, cancel := context.WithCancelCause(ctx)
@@ -61,10 +61,10 @@ func lockImplOf(c Config, system target.Target) lockImpl {
 			if !c.Prepares {
 				return nil
 			}
-			return Prepare(ctx, dial, len(c.Members), c.Locks)
+			return prepare(ctx, dial, len(c.Members), c.Locks)
 		},
 		open: func(process int) (target.Locker, error) {
-			return NewLeases(c.Recipe, dial, len(c.Members), process, c.TTL, fmt.Sprintf("p%d", process)), nil
+			return newLeases(c.Recipe, dial, len(c.Members), process, c.TTL, fmt.Sprintf("p%d", process)), nil
 		},
 	}
 }

@@ -355,8 +355,8 @@ func TestBoundaries(t *testing.T) {
 			needs(won("n1", 2, 12*s+margin), won("n1", 2, 12*s+margin+1), won("n2", 1, 0), clock),
 			needs(follows("n1", 2, 10*s-margin), follows("n1", 2, 10*s-margin-1), won("n1", 1, 0), won("n2", 2, s), clock),
 		},
-		WatchStart: {decides(run().WatchStarting(0, 7, 107), run().WatchStarting(0, 7, 108))},
-		QuietConnection: {
+		watchStart: {decides(run().WatchStarting(0, 7, 107), run().WatchStarting(0, 7, 108))},
+		quietConnection: {
 			begins(10*s, pause), ends(12*s, pause), onlyItsNode(pause), needs(pause, cut),
 			decides(quiet(5*s+1, 12*s, pause), quiet(5*s, 12*s, pause)), decides(quiet(9*s, 17*s-1, pause), quiet(9*s, 17*s, pause)),
 			begins(10*s, maintenance), ends(12*s, maintenance),
@@ -447,7 +447,7 @@ func TestBoundaries(t *testing.T) {
 			decides(covers(ExhaustedMachine, "n1", 21*s, fullDisk, succeeded(t, "read"), exited(21*s, noSpace)), covers(ExhaustedMachine, "n1", 21*s, fullDisk, exited(21*s, noSpace))),
 			needs(exited(10*s, "bind: address already in use"), exited(10*s, "bad WAL")), ends(s, exited(s, "out of memory")),
 		},
-		TimerRestart: {
+		timerRestart: {
 			decides(run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 18*s, 9*s), run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 18*s+1, 9*s)),
 			decides(run(won("n1", 2, 9*s)).RestartedTimer(0, 0, 10*s, 9*s), run(won("n1", 2, 9*s+1)).RestartedTimer(0, 0, 10*s, 9*s)),
 		},

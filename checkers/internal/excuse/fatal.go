@@ -20,7 +20,7 @@ var (
 		Period:   "until the heal",
 		Why:      "Servers stop on purpose when they cannot write. A mapped file reports its errors as SIGBUS.",
 	})
-	FatalError = rule(Rule{
+	fatalError = rule(Rule{
 		Name:     "fatal-error",
 		Checkers: []string{"log", "recovery", "progress"},
 		Event:    "a single disk call fails",
@@ -38,7 +38,7 @@ var (
 		Period:   "from the removal until it logs a new ID, or has joined",
 		Why:      "A stale member can give the newcomer the ID of its predecessor, whose log it lacks. It starts over.",
 	})
-	EarlyJoin = rule(Rule{
+	earlyJoin = rule(Rule{
 		Name: "early-join", windows: earlyJoins,
 		Checkers: []string{"log"},
 		Event:    "the launch starts a joining member again",
@@ -91,7 +91,7 @@ func (l *Ledger) injectedErrors(erring func(history.Impact) []string, says func(
 	})
 }
 
-// metSingleError decides [FatalError] for a process that gives up at some time. It may meet the error long after the
+// metSingleError decides [fatalError] for a process that gives up at some time. It may meet the error long after the
 // fault, if it prepares files in the background.
 func (l *Ledger) metSingleError(node string, at time.Duration, says func(*regexp.Regexp) bool) bool {
 	erring := func(t history.Impact) []string { return t.Erring }
@@ -151,7 +151,7 @@ func earlyJoins(l *Ledger) (all []Window) {
 	return all
 }
 
-// GaveUp decides [FailedDisk], [FatalError], [InheritedID] and [EarlyJoin] for a crash, and counts it.
+// GaveUp decides [FailedDisk], [fatalError], [InheritedID] and [earlyJoin] for a crash, and counts it.
 func (l *Ledger) GaveUp(c crash.Crash) bool {
 	switch {
 	case l.metFailedDisk(c):
@@ -159,14 +159,14 @@ func (l *Ledger) GaveUp(c crash.Crash) bool {
 	case !c.Deliberate():
 		return false
 	case l.metSingleError(c.Node, c.At, c.Says):
-		return l.countIf(true, FatalError, c.Index)
+		return l.countIf(true, fatalError, c.Index)
 	case c.Says(missingLog) && l.Excuses(c.Index, c.Node, c.At, c.At, InheritedID):
 		return true
 	}
-	return l.Excuses(c.Index, c.Node, c.At, c.At, EarlyJoin)
+	return l.Excuses(c.Index, c.Node, c.At, c.At, earlyJoin)
 }
 
-// ExitedOnPurpose decides [FatalError] for an exit, and counts it. The crash that caused the exit must name the error
+// ExitedOnPurpose decides [fatalError] for an exit, and counts it. The crash that caused the exit must name the error
 // or, if there is none, the last lines of the log.
 func (l *Ledger) ExitedOnPurpose(e history.Observed[history.Exit]) bool {
 	deliberate := !slices.ContainsFunc(e.What.Log, crash.Accidental)
@@ -175,7 +175,7 @@ func (l *Ledger) ExitedOnPurpose(e history.Observed[history.Exit]) bool {
 		deliberate = c.Deliberate()
 		says = c.Says
 	}
-	return l.countIf(deliberate && l.metSingleError(e.Node, e.At, says), FatalError, e.Index)
+	return l.countIf(deliberate && l.metSingleError(e.Node, e.At, says), fatalError, e.Index)
 }
 
 // CauseOf returns the crash that caused an exit. It decides [ToleratedPanic] if that crash is tolerated.

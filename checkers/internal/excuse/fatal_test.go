@@ -64,7 +64,7 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 				gaveUp(FailedDisk, 11*s, "fatal error: fault", diskError, signal("SIGBUS")),
 				gaveUp(FailedDisk, 11*s, "fatal error: fault", diskError, signal("SIGSEGV"))),
 		},
-		FatalError: {
+		fatalError: {
 			comes(eio, 10*s, 10*s-1, oneError), comes(eio, 30*s, 30*s+1, oneError, exited(30*s)),
 			comes(eio, 13*s+margin, 13*s+margin+1, oneError, faultAt(13*s, 14*s, killed)), follows(enospc, oneFull, slowDisk),
 			follows(eio, oneError, fault(history.Impact{Disk: n2, Erring: n2})),
@@ -82,7 +82,7 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 			decides(covers(InheritedID, "n1", 12*s, erase, replace, named("old", s)), covers(InheritedID, "n1", 12*s, erase, named("old", s))),
 			says(12*s, noLog, invariant, erase, replace, named("old", s)),
 		},
-		EarlyJoin: {
+		earlyJoin: {
 			ends(10*s, exitedEarly), onlyItsNode(exitedEarly), needs(exitedEarly, exited(10*s)),
 			says(9*s, invariant, nilError, exitedEarly),
 		},

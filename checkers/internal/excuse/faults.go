@@ -380,7 +380,7 @@ func backedOff(w Window) Window {
 	return w
 }
 
-// Unexplained applies [QuietConnection] to a watch or a local wait that was opened at a node, and was silent from since
+// Unexplained applies [quietConnection] to a watch or a local wait that was opened at a node, and was silent from since
 // to until. It returns the first part of that silence which no fault explains and which is long enough, or else counts
 // the watch.
 func (l *Ledger) Unexplained(
@@ -393,7 +393,7 @@ func (l *Ledger) Unexplained(
 	}
 
 	for since <= until-enough {
-		w, found := l.Find(QuietConnection, node, since+1, until)
+		w, found := l.Find(quietConnection, node, since+1, until)
 		if !found {
 			return since, until, true
 		}
@@ -402,6 +402,6 @@ func (l *Ledger) Unexplained(
 		}
 		since = w.To
 	}
-	l.Count(QuietConnection, watch)
+	l.Count(quietConnection, watch)
 	return 0, 0, false
 }

@@ -253,7 +253,7 @@ func fastRenewals(l *Ledger) (all []Window) {
 	return all
 }
 
-// RestartedTimer applies [TimerRestart]: it reports whether elections left no stretch between two times that is longer
+// RestartedTimer applies [timerRestart]: it reports whether elections left no stretch between two times that is longer
 // than a lease may last, and if so counts the item.
 func (l *Ledger) RestartedTimer(item int, from, to, lasts time.Duration) bool {
 	for _, c := range l.notes.Claims {
@@ -261,5 +261,5 @@ func (l *Ledger) RestartedTimer(item int, from, to, lasts time.Duration) bool {
 			from = c.At
 		}
 	}
-	return l.countIf(to <= from+lasts, TimerRestart, item)
+	return l.countIf(to <= from+lasts, timerRestart, item)
 }

@@ -25,15 +25,15 @@ const (
 	shortStall = longStall / 2
 )
 
-// DefaultRecoverWithin is the recovery timeout of a run that records none.
-const DefaultRecoverWithin = 30 * time.Second
+// defaultRecoverWithin is the recovery timeout of a run that records none.
+const defaultRecoverWithin = 30 * time.Second
 
 // RecoverWithin returns the time within which a healed cluster must serve.
 func RecoverWithin(notes *history.Notes) time.Duration {
 	if notes.Test == nil {
-		return DefaultRecoverWithin
+		return defaultRecoverWithin
 	}
-	return cmp.Or(max(0, notes.Test.RecoverWithin), DefaultRecoverWithin)
+	return cmp.Or(max(0, notes.Test.RecoverWithin), defaultRecoverWithin)
 }
 
 func starved(l *Ledger) []Window {

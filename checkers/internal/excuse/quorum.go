@@ -47,7 +47,7 @@ var (
 		Period:   "the rest of the run; with those settings, all of it",
 		Why:      "Half of the members are a majority while one is not a voter.",
 	})
-	UncertainQuorum = rule(Rule{
+	uncertainQuorum = rule(Rule{
 		Name:     "uncertain-quorum",
 		Checkers: []string{"recovery"},
 		Event:    "the members or the reported voters change",
@@ -76,7 +76,7 @@ var (
 	})
 )
 
-// QuorumUncertain decides [UncertainQuorum] for survivors that did not serve from from to to, and counts the item.
+// QuorumUncertain decides [uncertainQuorum] for survivors that did not serve from from to to, and counts the item.
 //
 // A member may act on an older configuration until it has applied the change, so the survivors must be a majority of
 // both (Ongaro's thesis 4.1). A write that one of them acknowledges settles the changes from before its start.
@@ -106,7 +106,7 @@ func (l *Ledger) QuorumUncertain(
 	for _, changes := range [][]history.Observed[history.Members]{l.notes.Memberships, l.notes.Voters} {
 		uncertain = uncertain || slices.ContainsFunc(l.configurations(changes, settled, to), lacksMajority)
 	}
-	return l.countIf(uncertain, UncertainQuorum, item)
+	return l.countIf(uncertain, uncertainQuorum, item)
 }
 
 // configurations returns the lists of nodes that a series of changes gives from from to to. It begins with all nodes.

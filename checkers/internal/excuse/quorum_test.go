@@ -41,7 +41,7 @@ func quorumBoundaries(t *testing.T) map[*Rule][]boundary {
 			needs(fault(history.Impact{Stopped: n1}), fault(history.Impact{Killed: n1})),
 			needs(voters(20*s, "n1", "n2"), nothing),
 		},
-		UncertainQuorum: {
+		uncertainQuorum: {
 			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(11*s)), uncertain(21*s, onlyN2Votes(10*s), allVote(11*s), succeeded(t, "write"))),
 			decides(uncertain(21*s, onlyN2Votes(10*s), allVote(19*s+1), succeeded(t, "write")), uncertain(21*s, onlyN2Votes(10*s), allVote(19*s), succeeded(t, "write"))),
 			decides(uncertain(21*s, onlyN2Votes(22*s)), uncertain(21*s, onlyN2Votes(22*s+1))),

@@ -31,9 +31,9 @@ func (l *Ledger) TombstonesGone(call int, created, ended time.Duration) bool {
 // lasts microseconds, but longer on a busy machine.
 const unprepared = 100
 
-// WatchStarting decides [WatchStart] for an event of a watch that was created at some revision, and counts the watch.
+// WatchStarting decides [watchStart] for an event of a watch that was created at some revision, and counts the watch.
 func (l *Ledger) WatchStarting(watch int, created, event int64) bool {
-	return l.countIf(event <= created+unprepared, WatchStart, watch)
+	return l.countIf(event <= created+unprepared, watchStart, watch)
 }
 
 // MayCompactItself decides [AutoCompaction]. A history without a description is assumed to list every compaction.

@@ -120,7 +120,7 @@ var (
 		Period:   "until a later grant is acknowledged",
 		Why:      "The leader may still be applying its log.",
 	})
-	TimerRestart = rule(Rule{
+	timerRestart = rule(Rule{
 		Name:     "timer-restart",
 		Checkers: []string{"lease"},
 		Event:    "an election after the cluster has recovered",
@@ -151,7 +151,7 @@ var (
 
 // Watches and waits.
 var (
-	WatchStart = rule(Rule{
+	watchStart = rule(Rule{
 		Name:     "watch-start",
 		Checkers: []string{"watch"},
 		Event:    "a watch is created",
@@ -160,7 +160,7 @@ var (
 		Period:   "100 revisions, or until an event has one",
 		Why:      "etcd starts a watch before it records the request for previous values.",
 	})
-	QuietConnection = rule(Rule{
+	quietConnection = rule(Rule{
 		Name: "quiet-connection", windows: quietConnections,
 		Checkers: []string{"watch", "wakeup"},
 		Event:    "a fault of a node or of its links to clients, or maintenance",

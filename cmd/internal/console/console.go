@@ -56,7 +56,7 @@ func (p Printer) Item(label, text string) { p.item(label, utf8.RuneCountInString
 func (p Printer) item(label string, indent int, text string) {
 	text = EscapeLine(text)
 	if p.Width > 0 { // wrapping may move a CI command to the start of a line, so escape again
-		text = Escape(wordwrap.WrapString(text, uint(p.column(indent))))
+		text = escape(wordwrap.WrapString(text, uint(p.column(indent))))
 	}
 	line := label + strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", indent))
 	fmt.Fprintln(p, strings.TrimRight(line, " "))
@@ -84,8 +84,8 @@ func (p Printer) Table(rows []Row) {
 	}
 }
 
-// Clip shortens text to at most width characters, at the end of a word if possible. A width of 0 means no limit.
-func Clip(text string, width int) string {
+// clip shortens text to at most width characters, at the end of a word if possible. A width of 0 means no limit.
+func clip(text string, width int) string {
 	runes := []rune(text)
 	if width <= 0 || len(runes) <= width {
 		return text

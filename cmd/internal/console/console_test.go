@@ -53,7 +53,7 @@ func TestClip(t *testing.T) {
 		{"löad 123 ok", 9, "löad 123…"},
 		{"überlong", 5, "über…"},
 	} {
-		require.Equal(t, c.want, Clip(c.text, c.width))
+		require.Equal(t, c.want, clip(c.text, c.width))
 	}
 }
 

@@ -31,8 +31,8 @@ func EscapeLine(text string) string {
 	return line
 }
 
-// Escape applies [EscapeLine] to each line of a text.
-func Escape(text string) string {
+// escape applies [EscapeLine] to each line of a text.
+func escape(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		lines[i] = EscapeLine(line)

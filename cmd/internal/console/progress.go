@@ -55,7 +55,7 @@ func (d *Progress) Update(p harness.Progress) {
 	text = EscapeLine(text)
 	switch {
 	case d.terminal: // a line that wraps cannot be redrawn
-		fmt.Fprint(d.out, ClearLine, Clip(text, d.out.Width-1))
+		fmt.Fprint(d.out, ClearLine, clip(text, d.out.Width-1))
 		d.drawn = true
 	case p.Phase != d.phase || p.Elapsed >= d.next:
 		fmt.Fprintln(d.out, text)

@@ -244,7 +244,7 @@ func (p Printer) timelines(s Summary) {
 		shown = all[:1]
 	}
 	for _, t := range shown {
-		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(Escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
+		fmt.Fprintf(p, "\n    %s\n", strings.ReplaceAll(escape(strings.TrimRight(t.Text(), "\n ")), "\n", "\n    "))
 	}
 	if more := len(all) - len(shown); more > 0 {
 		p.Item("    ", fmt.Sprintf("--verbose and the report draw %s.", prose.Count(more, "further violation")))

@@ -10,8 +10,8 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// Goals is the group of features that has the coverage goals.
-const Goals = "coverage goals"
+// goalsGroup is the group of features that has the coverage goals.
+const goalsGroup = "coverage goals"
 
 // Record adds what a run has tried and reached.
 func (l *Ledger) Record(h *history.History, s reports.Summary) {
@@ -39,7 +39,7 @@ func (l *Ledger) Record(h *history.History, s reports.Summary) {
 	}
 	for _, goal := range s.Coverage {
 		if !goal.Unseen {
-			l.reach(Goals, goal.Name, goal.Times > 0)
+			l.reach(goalsGroup, goal.Name, goal.Times > 0)
 		}
 	}
 	for _, g := range s.APICoverage {

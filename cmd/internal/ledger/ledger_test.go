@@ -28,7 +28,7 @@ func shard(i int) *Ledger {
 	l, name, at := New("etcd"), fmt.Sprint("point", i), midnight.Add(time.Duration(i)*time.Hour)
 	l.Inside = nemesis.Tried{"compact": {name: {"crash": 1, "*": 1, "": 1}, "shared": {"crash": i}, "passed": {}}}
 	l.Failpoints = map[string]bool{"point1": false, "point2": false, "point3": false, name: true}
-	l.reach(Goals, "goal", i == 2)
+	l.reach(goalsGroup, "goal", i == 2)
 	l.addSettings([]string{name})
 	l.Archive = []Archived{{"log/panic", Finding{Last: at}}, {"log/common", Finding{Last: midnight}}}
 	l.PutSearch(Search{Started: midnight, Shard: i, Valid: 10})
@@ -46,7 +46,7 @@ func TestMergeInAnyOrderAndMoreThanOnce(t *testing.T) {
 	l := merged(1, 2, 3)
 	require.Equal(t, l, merged(3, 1, 2, 1, 3))
 	require.Equal(t, Sample{Runs: 30, Failpoints: 3, Overlaps: 4}, l.Totals())
-	require.True(t, l.Features[Goals]["goal"])
+	require.True(t, l.Features[goalsGroup]["goal"])
 	require.Equal(t, []Archived{
 		{"log/common", Finding{Last: midnight}},
 		{"log/panic", Finding{Last: midnight.Add(time.Hour)}},
@@ -119,7 +119,7 @@ func TestRecord(t *testing.T) {
 	record("3", history.Failpoints{Passed: []string{"a", "old"}, Missed: []string{"b", "c"}})
 	record("5", history.Failpoints{Passed: []string{"b"}, Missed: []string{"a", "c"}})
 	require.Equal(t, map[string]bool{"a": true, "b": true, "c": false}, l.Failpoints)
-	require.Equal(t, map[string]map[string]bool{Goals: {"seen": false}}, l.Features)
+	require.Equal(t, map[string]map[string]bool{goalsGroup: {"seen": false}}, l.Features)
 	require.Equal(t, map[string]bool{"nodes=3 a=1": true, "nodes=3 b=2": true, "nodes=5 a=1": true, "nodes=5 b=2": true, "a=1 b=2": true}, l.Settings)
 }
 

@@ -28,7 +28,7 @@ func (r Record) successor(p Plan) Record {
 			}
 			continue
 		}
-		conflict := j.Tested.Conflict(p.Tested)
+		conflict := j.Tested.conflict(p.Tested)
 		inBase := j.InBase()
 		for _, a := range j.Attempts {
 			end := a.End.Without(inBase)

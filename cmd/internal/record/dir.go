@@ -177,7 +177,7 @@ func (d *Dir) CheckResume(p Plan) error {
 	case !j.sameShard(p):
 		return errors.New("it has other test cases; give the same file, --seed and --only")
 	}
-	if err := d.job().Tested.Conflict(p.Tested); err != nil {
+	if err := d.job().Tested.conflict(p.Tested); err != nil {
 		return fmt.Errorf("it and this command test different things: %w", err)
 	}
 	return nil

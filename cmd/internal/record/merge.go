@@ -62,7 +62,7 @@ func (r Record) conflict(other Record) error {
 			case a.Shard == b.Shard && !a.sameShard(b.Plan):
 				return fmt.Errorf("are the same part of %s, but have different tests", a.Name)
 			default:
-				if err := a.Tested.Conflict(b.Tested); err != nil {
+				if err := a.Tested.conflict(b.Tested); err != nil {
 					return fmt.Errorf("are parts of %s, but tested different things: %w", a.Name, err)
 				}
 			}

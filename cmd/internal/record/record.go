@@ -112,8 +112,8 @@ type Plan struct {
 // not recorded.
 type Identity map[string]string
 
-// Conflict returns an error that names a difference between two identities, if both were recorded.
-func (id Identity) Conflict(other Identity) error {
+// conflict returns an error that names a difference between two identities, if both were recorded.
+func (id Identity) conflict(other Identity) error {
 	if id == nil || other == nil {
 		return nil
 	}

@@ -21,7 +21,7 @@ func unexecutedBy(jobs []Job) (all []reports.Lines) {
 		file := last.Unexecuted[name].Path
 		for _, line := range last.Unexecuted[name].Lines {
 			executed := slices.ContainsFunc(jobs, func(j Job) bool {
-				return j.Tested.Conflict(last.Tested) == nil && !slices.Contains(j.Unexecuted[name].Lines, line)
+				return j.Tested.conflict(last.Tested) == nil && !slices.Contains(j.Unexecuted[name].Lines, line)
 			})
 			switch n := len(all); {
 			case executed:

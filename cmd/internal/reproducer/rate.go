@@ -93,12 +93,12 @@ func (r Reproducer) checksum() string {
 	return fmt.Sprintf("sum%.5x", sum.Sum(nil))
 }
 
-// Luck returns the chance that some tries are all clean although nothing has changed.
+// luck returns the chance that some tries are all clean although nothing has changed.
 //
 // This is Fisher's exact test. If nothing has changed, the hits are equally likely to lie anywhere among the earlier
 // and the clean tries. The probability that all lie among the earlier ones is C(tries, hits) / C(tries+clean, hits).
 // Unlike the plain rate, that allows for how little a few hits say.
-func (r Rate) Luck(clean int) float64 {
+func (r Rate) luck(clean int) float64 {
 	p := 1.0
 	for n := r.Tries + 1; n <= r.Tries+clean; n++ {
 		p *= float64(n-r.Hits) / float64(n)
@@ -109,7 +109,7 @@ func (r Rate) Luck(clean int) float64 {
 // rulesOut reports whether some clean tries show that the finding is gone, with at most a given chance of luck.
 func (r Rate) rulesOut(clean int, luck float64) bool {
 	const rounding = 1 + 1e-9
-	return clean >= LeastClean && r.Luck(clean) <= luck*rounding
+	return clean >= LeastClean && r.luck(clean) <= luck*rounding
 }
 
 // Needed returns how many clean tries rule out the finding. A single hit in 8 tries needs 152, and four need 8.

@@ -67,7 +67,7 @@ func ReadStored(path string) (r Reproducer, _ error) {
 	}
 
 	r.migrate()
-	r.Version = Version
+	r.Version = version
 	r.path = path
 	r.wrap = doc.Wrap
 	for _, name := range slices.Sorted(maps.Keys(r.Flags)) {

@@ -132,7 +132,7 @@ func (r Reproducer) hasRateFor(try Try) bool {
 
 // conclude sets the answer after a try without a hit.
 func (a *Answer) conclude(rate Rate, last Try) {
-	a.Luck = rate.Luck(a.Clean)
+	a.Luck = rate.luck(a.Clean)
 	clean := prose.Count(a.Clean, "clean run")
 	switch {
 	case a.Clean == 0:

@@ -29,8 +29,8 @@ import (
 // File is the name of a reproducer in a directory.
 const File = "reproducer.yaml"
 
-// Version is the version of the format.
-const Version = yamlfile.Version
+// version is the version of the format.
+const version = yamlfile.Version
 
 // A Reproducer says how to show a finding again. "sunder shrink" writes it, and "sunder repeat" and suites run it.
 // A relative path in it is looked for in the working directory, and then in the file's directory and those above it.
@@ -167,7 +167,7 @@ func (r Reproducer) Write(path string) error {
 
 func (r Reproducer) encode() ([]byte, error) {
 	r.About = secret.Mask(r.About)
-	r.Version = Version
+	r.Version = version
 	comments := yaml.CommentMap{}
 	for i, s := range cmp.Or(r.Schedule, &Schedule{}).Faults {
 		if s.comment != "" {

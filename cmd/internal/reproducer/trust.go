@@ -30,9 +30,9 @@ var placement = []string{"client", "dir", "id", "peers"}
 // plainOption matches a choice, a number or a duration, as in --consistency stale.
 var plainOption = regexp.MustCompile(`^([\w-]*|\d*\.\d+[a-z]*)$`)
 
-// Unconfined returns the settings with which a run could start any program, reach a host, or write outside its
+// unconfined returns the settings with which a run could start any program, reach a host, or write outside its
 // directory. Each has the form of a flag without its dashes, and its paths are absolute.
-func (f Flags) Unconfined() (all []string) {
+func (f Flags) unconfined() (all []string) {
 	risky, isConfined := confined[systemName(f["target"])]
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		switch value := f[name]; {
@@ -76,9 +76,9 @@ func (f Flags) marks() map[string]string {
 	if err != nil {
 		return nil
 	}
-	server := f.without("target-flag").Unconfined()
+	server := f.without("target-flag").unconfined()
 	marks := map[string]string{}
-	for _, setting := range f.Unconfined() {
+	for _, setting := range f.unconfined() {
 		// A secret URL names a host too. Without its variable, no run starts.
 		text, _ := secret.Reveal(fmt.Sprintf("%q %q %q", systemName(f["target"]), server, setting))
 		marks[setting] = filepath.Join(config, "sunder", "trusted", fmt.Sprintf("%x", sha256.Sum256([]byte(text))))
@@ -117,11 +117,11 @@ func (f Flags) Trusted() (all []string) {
 // Unnamed returns the unconfined settings that are neither trusted nor named. The paths in named may be relative.
 func (f Flags) Unnamed(named []string) []string {
 	named = append(f.Trusted(), named...)
-	return slices.DeleteFunc(f.Unconfined(), func(setting string) bool {
+	return slices.DeleteFunc(f.unconfined(), func(setting string) bool {
 		return slices.ContainsFunc(named, func(given string) bool {
 			name, value, _ := strings.Cut(given, "=")
 			isSame := name+"="+runflag.HideSecrets(name, value) == setting
-			return isSame || slices.Contains(Flags{name: value}.Unconfined(), setting)
+			return isSame || slices.Contains(Flags{name: value}.unconfined(), setting)
 		})
 	})
 }

@@ -23,7 +23,7 @@ func TestUnconfined(t *testing.T) {
 		"a number":        {Flags{"target-flag": "dir=2027,vary=true"}, []string{"target-flag=dir=2027"}},
 		"a user's option": {Flags{"helper": "./helper"}, []string{"helper=./helper"}},
 	} {
-		require.Equal(t, c.want, c.flags.Unconfined(), name)
+		require.Equal(t, c.want, c.flags.unconfined(), name)
 	}
 }
 

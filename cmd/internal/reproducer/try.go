@@ -136,7 +136,7 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 		return Try{}, err
 	}
 
-	try := t.Judge(r, end)
+	try := t.judge(r, end)
 	try.Dir = filepath.Join(filepath.Dir(dir), cmp.Or(end.Dir, filepath.Base(dir)))
 	try.elapsed = time.Since(began)
 	switch other := t.noteOthers(r, try.Dir, end.Summary); {
@@ -152,8 +152,8 @@ func (t *Tester) run(ctx context.Context, r Reproducer, dir string) (Try, error)
 	}
 }
 
-// Judge decides what a run says about the finding of a reproducer.
-func (t Tester) Judge(r Reproducer, end child.Ended) (try Try) {
+// judge decides what a run says about the finding of a reproducer.
+func (t Tester) judge(r Reproducer, end child.Ended) (try Try) {
 	s := end.Summary
 	verdict, agrees := end.Says()
 	if s != nil {

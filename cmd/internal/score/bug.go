@@ -52,7 +52,7 @@ func firstTrigger(h *history.History, bug string) time.Duration {
 
 // listOtherBugs lists the violations in a run of a search that the planted bug cannot have caused, because of their
 // kind or because they preceded its trigger. It returns the results with any other; without one, the bug was missed.
-func (s Scores) listOtherBugs(
+func (s scoreRecord) listOtherBugs(
 	run *score.Run, p score.Planned, results []checking.Result, h *history.History,
 ) (explained []checking.Result) {
 	const logDelay = 2 * time.Second // from a node's log into the history

@@ -102,7 +102,7 @@ func TestOtherBugsOfARunWithATrigger(t *testing.T) {
 				result := checking.Result{Checker: checker, Verdict: checking.Invalid, Findings: findings{f}}
 				results = append(results, result)
 			}
-			s := Scores{Score: &score.Score{}}
+			s := scoreRecord{Score: &score.Score{}}
 			run := score.Run{Status: score.Found, Checker: "log"}
 			s.listOtherBugs(&run, score.Planned{Bug: "forget", Reports: true}, results, h)
 
@@ -152,7 +152,7 @@ func TestOnlyItsOwnCrashFindsABugOfARealServer(t *testing.T) {
 		require.Equal(t, want.ofRun, run.Status, signatures)
 
 		run = score.Run{Status: score.Found}
-		Scores{Score: &score.Score{}}.listOtherBugs(&run, planned, []checking.Result{result}, h)
+		scoreRecord{Score: &score.Score{}}.listOtherBugs(&run, planned, []checking.Result{result}, h)
 		require.Equal(t, want.ofSearch, run.Status, signatures)
 	}
 }

@@ -128,7 +128,7 @@ func (f *Flags) run(cmd *cobra.Command, parts []string) error {
 	}
 	defer func() { _ = unlock() }() // nothing is written after it
 
-	runner := Runner{System: f.System, Out: f.out, Limit: f.limit, Search: f.search}
+	runner := scoreRunner{System: f.System, Out: f.out, Limit: f.limit, Search: f.search}
 	s, err := f.begin(cmd, parts, runner.Planned(cases...), former)
 	if err != nil {
 		return cmp.Or(cmd.Context().Err(), cmdline.Usage(cmd, err))
@@ -156,7 +156,7 @@ func (f *Flags) listRunning(cmd *cobra.Command, former *score.Score) error {
 }
 
 // makeRuns makes the runs that the score lacks.
-func (f *Flags) makeRuns(cmd *cobra.Command, runner Runner, cases []TestCase, s Scores) error {
+func (f *Flags) makeRuns(cmd *cobra.Command, runner scoreRunner, cases []TestCase, s scoreRecord) error {
 	var deadline time.Time
 	if f.budget > 0 {
 		deadline = time.Now().Add(f.budget)
@@ -178,16 +178,16 @@ func (f *Flags) makeRuns(cmd *cobra.Command, runner Runner, cases []TestCase, s 
 		}
 	}
 	err := runner.Run(cmd.Context(), cases, s.Score)
-	if errors.Is(err, ErrSetUp) {
+	if errors.Is(err, errSetUp) {
 		fmt.Fprintln(say, err) // the runs without a verdict fail the score
 		return nil
 	}
 	return err
 }
 
-// search implements [Runner].Search.
+// search implements [scoreRunner].Search.
 func (f *Flags) search(ctx context.Context, c TestCase, out string, ended func(child.Ended)) error {
-	s, err := f.NewSearch(c.SearchArgs(), f.limit)
+	s, err := f.NewSearch(c.searchArgs(), f.limit)
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (f *Flags) search(ctx context.Context, c TestCase, out string, ended func(c
 }
 
 // prepare records which servers the score tests, and builds those of the missing runs.
-func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cases []TestCase, s Scores) error {
+func (f *Flags) prepare(ctx context.Context, cmd *cobra.Command, cases []TestCase, s scoreRecord) error {
 	for _, c := range onePerServer(cases) {
 		tested, err := f.Tested(ctx, c.Args(f.limit), cmd.ErrOrStderr())
 		if err != nil {
@@ -279,8 +279,8 @@ func (f *Flags) Plan() (cases []TestCase, former *score.Score, err error) {
 	if controls < 0 {
 		controls = len(bugs) * f.seeds
 	}
-	cases = Plan(f.profiles, bugs, controls, f.target, f.seed, f.seeds)
-	return Shard(cases, len(f.profiles), i, n), former, nil
+	cases = planRuns(f.profiles, bugs, controls, f.target, f.seed, f.seeds)
+	return shardOf(cases, len(f.profiles), i, n), former, nil
 }
 
 // choose returns the bugs that --bugs selects.

@@ -23,13 +23,13 @@ import (
 // damagedScoreFile is the name under which a damaged file is kept.
 const damagedScoreFile = score.File + ".damaged"
 
-// Read reads a score from its file or its directory. Damage is not an error, but part of the score. If there is
+// readScores reads a score from its file or its directory. Damage is not an error, but part of the score. If there is
 // no file, it returns an empty score and [fs.ErrNotExist].
-func Read(sys record.System, path string) (Scores, error) {
+func readScores(sys record.System, path string) (scoreRecord, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, score.File)
 	}
-	s := Scores{Score: &score.Score{}, Path: filepath.Dir(path), System: sys}
+	s := scoreRecord{Score: &score.Score{}, Path: filepath.Dir(path), System: sys}
 
 	switch stored, err := score.Read(path); {
 	case err == nil:
@@ -43,7 +43,7 @@ func Read(sys record.System, path string) (Scores, error) {
 }
 
 // HasBegun reports whether the directory is that of a score: it has at least the start of the file, or some runs.
-func (s Scores) HasBegun() bool {
+func (s scoreRecord) HasBegun() bool {
 	text, _ := os.ReadFile(filepath.Join(s.Path, score.File)) // there may be none
 	names, _ := record.Subdirs(s.Path)
 	return startOfFile.Match(text) || slices.ContainsFunc(names, func(name string) bool {
@@ -55,14 +55,14 @@ func (s Scores) HasBegun() bool {
 var startOfFile = regexp.MustCompile(`^\{\s*"schema": ?\d`)
 
 // Described reports whether the score's target, time limit and revision are known. They are lost with its file.
-func (s Scores) Described() bool { return s.Schema != 0 }
+func (s scoreRecord) Described() bool { return s.Schema != 0 }
 
 // Recover adds the false alarms and the other bugs of the attempts that have no result. Their other results do not
 // count: finding a bug ends a run sooner than missing it, so they would bias the detection rate. It writes nothing.
 //
 // If the file is damaged or does not name the attempts, they are looked for among the subdirectories. The plan, which
 // may be incomplete, then helps to name their runs.
-func (s Scores) Recover(ctx context.Context, plan []score.Planned) error {
+func (s scoreRecord) Recover(ctx context.Context, plan []score.Planned) error {
 	known := map[string]bool{}
 	for _, r := range s.Runs {
 		known[topDir(r.Dir)] = true
@@ -95,12 +95,12 @@ func (s Scores) Recover(ctx context.Context, plan []score.Planned) error {
 }
 
 // begun returns the missing runs that have an attempt.
-func (s Scores) begun() []score.Planned {
+func (s scoreRecord) begun() []score.Planned {
 	return slices.DeleteFunc(slices.Clone(s.Missing), func(p score.Planned) bool { return !filepath.IsLocal(p.Dir) })
 }
 
 // runDirs returns the run directories of the attempt in a subdirectory: that itself, or those of its search.
-func (s Scores) runDirs(name string) (dirs []string) {
+func (s scoreRecord) runDirs(name string) (dirs []string) {
 	if !strings.HasPrefix(name, searchPrefix) {
 		return []string{name}
 	}
@@ -115,8 +115,8 @@ func (s Scores) runDirs(name string) (dirs []string) {
 	return dirs
 }
 
-// RecoverAttempt is [Scores.Recover] for one attempt. It also counts a run in which a server exited by itself.
-func (s Scores) RecoverAttempt(ctx context.Context, p score.Planned) error {
+// RecoverAttempt is [scoreRecord.Recover] for one attempt. It also counts a run in which a server exited by itself.
+func (s scoreRecord) RecoverAttempt(ctx context.Context, p score.Planned) error {
 	for _, dir := range s.runDirs(p.Dir) {
 		// The run may have outlived its score, and still be writing its results.
 		if err := dirlock.Wait(ctx, filepath.Join(s.Path, dir)); errors.Is(err, dirlock.ErrHeld) {
@@ -131,21 +131,21 @@ func (s Scores) RecoverAttempt(ctx context.Context, p score.Planned) error {
 		run := s.judge(p, dir, seen)
 		serverExited := run.Status == score.Unsure && len(seen.Results.Summary.Exits) > 0
 		if run.Status == score.Alarm || serverExited {
-			s.count(run, ByUser)
+			s.count(run, byUser)
 		}
 	}
 	return nil
 }
 
 // noteDamage records the damage of the run in a subdirectory, because it may hide a false alarm.
-func (s Scores) noteDamage(dir string, seen record.Observation) {
+func (s scoreRecord) noteDamage(dir string, seen record.Observation) {
 	if seen.Damage != nil {
 		s.damage(dir, seen.Damage.Error())
 	}
 }
 
 // adopt counts the false alarm of a run that the file does not name, unless another command has made that run.
-func (s Scores) adopt(ctx context.Context, dir string, plan []score.Planned) error {
+func (s scoreRecord) adopt(ctx context.Context, dir string, plan []score.Planned) error {
 	seen := record.Examine(ctx, s.System, filepath.Join(s.Path, dir), nil)
 	if errors.Is(seen.Damage, history.ErrNewer) {
 		return seen.Damage
@@ -162,7 +162,7 @@ func (s Scores) adopt(ctx context.Context, dir string, plan []score.Planned) err
 		return nil
 	}
 	if run := s.judge(p, dir, seen); run.Status == score.Alarm {
-		s.count(run, ByUser)
+		s.count(run, byUser)
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (s Scores) adopt(ctx context.Context, dir string, plan []score.Planned) err
 const unknownProfile = "unrecorded"
 
 // plannedAs returns the planned run of which a directory is an attempt.
-func (s Scores) plannedAs(dir string, run reports.Summary, plan []score.Planned) (_ score.Planned, ok bool) {
+func (s scoreRecord) plannedAs(dir string, run reports.Summary, plan []score.Planned) (_ score.Planned, ok bool) {
 	// Runs follow the order of the plan, so the profile is the first one that lacks this run.
 	for _, p := range plan {
 		hasProfile := !s.Described() || slices.Contains(s.Profiles, p.Profile)
@@ -189,9 +189,9 @@ func (s Scores) plannedAs(dir string, run reports.Summary, plan []score.Planned)
 	return p, likeOurs && !run.Started.Before(s.Started)
 }
 
-// Resume is [Scores.Recover] for the directory that is about to be written. It also cleans up after killed runs, and
-// keeps a copy of a damaged score.json. Damage in the directory fails the score until the user removes the file.
-func (s Scores) Resume(ctx context.Context, plan []score.Planned, warn func(error)) error {
+// Resume is [scoreRecord.Recover] for the directory that is about to be written. It also cleans up after killed runs,
+// and keeps a copy of a damaged score.json. Damage in the directory fails the score until the user removes the file.
+func (s scoreRecord) Resume(ctx context.Context, plan []score.Planned, warn func(error)) error {
 	if why, damaged := s.Damaged[score.File]; damaged {
 		if err := s.System.Copy(filepath.Join(s.Path, damagedScoreFile), filepath.Join(s.Path, score.File)); err != nil {
 			return err

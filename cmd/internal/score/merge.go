@@ -22,7 +22,7 @@ import (
 // begin loads the score in the output directory, or creates one, and merges the other scores into it.
 func (f *Flags) begin(
 	cmd *cobra.Command, paths []string, plan []score.Planned, former *score.Score,
-) (Scores, error) {
+) (scoreRecord, error) {
 	s, err := f.resume(cmd.Context(), cmd.ErrOrStderr(), plan)
 	if err != nil {
 		return s, err
@@ -46,12 +46,12 @@ func (f *Flags) begin(
 	if f.attempts != "" {
 		return s, f.mergeAttempts(cmd.ErrOrStderr(), s, parts, plan)
 	}
-	return s, join(s, parts, ByUser)
+	return s, join(s, parts, byUser)
 }
 
 // resume loads the score in the output directory. The result is empty if there is none.
-func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned) (Scores, error) {
-	s, err := Read(f.System, f.out)
+func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned) (scoreRecord, error) {
+	s, err := readScores(f.System, f.out)
 	if !s.HasBegun() && !errors.Is(err, history.ErrNewer) {
 		if err := outdir.CheckFree(f.out, score.File, score.HTMLFile); err != nil {
 			return s, err
@@ -77,13 +77,13 @@ func (f *Flags) resume(ctx context.Context, say io.Writer, plan []score.Planned)
 }
 
 // describe says what a new score measures. As far as the flags do not plan its runs, the first part decides that.
-func (f *Flags) describe(s *score.Score, parts []Scores, targetGiven bool) {
+func (f *Flags) describe(s *score.Score, parts []scoreRecord, targetGiven bool) {
 	s.Started = time.Now()
 	s.Build = sunder.BuildInfo()
 	s.Limit = f.limit
 	s.Target = f.target
 
-	i := slices.IndexFunc(parts, Scores.Described)
+	i := slices.IndexFunc(parts, scoreRecord.Described)
 	if i < 0 {
 		return
 	}
@@ -103,7 +103,7 @@ func (f *Flags) describe(s *score.Score, parts []Scores, targetGiven bool) {
 }
 
 // readParts returns the scores at the paths, or those of --attempts with the oldest first.
-func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Planned) ([]Scores, error) {
+func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Planned) ([]scoreRecord, error) {
 	if f.attempts != "" {
 		entries, err := os.ReadDir(f.attempts)
 		if err != nil {
@@ -116,9 +116,9 @@ func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Plan
 		}
 	}
 
-	var parts []Scores
+	var parts []scoreRecord
 	for _, path := range paths {
-		part, err := Read(f.System, path)
+		part, err := readScores(f.System, path)
 		killedEarly := f.attempts != "" && errors.Is(err, fs.ErrNotExist)
 		if err != nil && !killedEarly {
 			return nil, err
@@ -130,12 +130,12 @@ func (f *Flags) readParts(ctx context.Context, paths []string, plan []score.Plan
 	}
 
 	if f.attempts != "" {
-		slices.SortStableFunc(parts, func(a, b Scores) int { return a.Started.Compare(b.Started) })
+		slices.SortStableFunc(parts, func(a, b scoreRecord) int { return a.Started.Compare(b.Started) })
 	}
 	return parts, nil
 }
 
-func join(s Scores, parts []Scores, by Retry) error {
+func join(s scoreRecord, parts []scoreRecord, by retry) error {
 	for _, part := range parts {
 		if err := s.Join(part, by); err != nil {
 			return fmt.Errorf("cannot merge %s: %w", part.Path, err)
@@ -147,10 +147,10 @@ func join(s Scores, parts []Scores, by Retry) error {
 // mergeAttempts fills a new score with the runs of all attempts. A planned run that none of them has becomes a run
 // without a verdict, so that a missing or unfinished shard fails the score.
 func (f *Flags) mergeAttempts(
-	say io.Writer, s Scores, attempts []Scores, plan []score.Planned,
+	say io.Writer, s scoreRecord, attempts []scoreRecord, plan []score.Planned,
 ) error {
 	s.Plan(plan...)
-	if err := join(s, attempts, ByScheduler); err != nil {
+	if err := join(s, attempts, byScheduler); err != nil {
 		return fmt.Errorf("--attempts: %w; all shards and this command need the same flags", err)
 	}
 

@@ -20,7 +20,7 @@ import (
 )
 
 // Publish writes the score and its page. A page that cannot be replaced is removed.
-func (s Scores) Publish() error {
+func (s scoreRecord) Publish() error {
 	s.Schema = score.Schema
 	err := s.System.Replace(filepath.Join(s.Path, score.File), func(w io.Writer) error {
 		encoder := json.NewEncoder(w)
@@ -36,7 +36,7 @@ func (s Scores) Publish() error {
 }
 
 // begin records the attempt of a run with its directory. If that fails, the attempt must not be run.
-func (s Scores) begin(p score.Planned, dir string) error {
+func (s scoreRecord) begin(p score.Planned, dir string) error {
 	p.Dir = filepath.Base(dir)
 	s.Plan(p)
 	return s.Publish()
@@ -46,7 +46,7 @@ func (s Scores) begin(p score.Planned, dir string) error {
 const searchPrefix = "search-"
 
 // BeginSearch records an attempt that is a whole search, and returns the name of its new directory.
-func (s Scores) BeginSearch(p score.Planned) (string, error) {
+func (s scoreRecord) BeginSearch(p score.Planned) (string, error) {
 	dir, err := os.MkdirTemp(s.Path, searchPrefix)
 	if err != nil {
 		return "", err
@@ -54,8 +54,8 @@ func (s Scores) BeginSearch(p score.Planned) (string, error) {
 	return filepath.Base(dir), s.begin(p, dir)
 }
 
-// Run records an attempt and runs it, for at most limit. The attempt counts once it is passed to [Scores.End].
-func (s Scores) Run(
+// Run records an attempt and runs it, for at most limit. The attempt counts once it is passed to [scoreRecord.End].
+func (s scoreRecord) Run(
 	ctx context.Context, p score.Planned, args []string, limit time.Duration,
 ) (score.Run, child.Ended, error) {
 	dir, err := s.System.NewDir(s.Path, args)
@@ -82,20 +82,20 @@ func (s Scores) Run(
 }
 
 // JudgeInSearch returns the result of one process of the search in the subdirectory below.
-func (s Scores) JudgeInSearch(ctx context.Context, p score.Planned, below string, end child.Ended) score.Run {
+func (s scoreRecord) JudgeInSearch(ctx context.Context, p score.Planned, below string, end child.Ended) score.Run {
 	dir := filepath.Join(below, end.Dir)
 	return s.judge(p, dir, record.Examine(ctx, s.System, filepath.Join(s.Path, dir), &end))
 }
 
 // End records the result of an attempt. Only then does it remove a directory that needs no inspection.
-func (s Scores) End(run score.Run) error {
+func (s scoreRecord) End(run score.Run) error {
 	var discarded string
 	if slices.Contains([]score.Status{score.Found, score.Missed, score.Passed}, run.Status) {
 		discarded = topDir(run.Dir)
 		run.Dir = ""
 	}
 
-	s.count(run, ByUser)
+	s.count(run, byUser)
 	if err := s.Publish(); err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func topDir(path string) string {
 
 // judge translates the end of the process in a subdirectory into the terms of a score. If that is a run of a search
 // for a planted bug, it also lists the other bugs of the run.
-func (s Scores) judge(p score.Planned, dir string, seen record.Observation) score.Run {
+func (s scoreRecord) judge(p score.Planned, dir string, seen record.Observation) score.Run {
 	end := seen.End
 	run := brokenRun(p)
 	run.Dir = dir

@@ -42,9 +42,11 @@ func (c TestCase) Args(limit time.Duration) []string {
 	return args
 }
 
-// Plan returns the runs of a score in order. rights is the number of control runs for each profile. Runs that are
+// planRuns returns the runs of a score in order. controls is the number of control runs for each profile. Runs that are
 // compared are adjacent, so that a score that ends early covers all bugs and profiles about equally.
-func Plan(profiles []string, bugs []TestCase, controls int, target string, first uint64, seeds int) (cases []TestCase) {
+func planRuns(
+	profiles []string, bugs []TestCase, controls int, target string, first uint64, seeds int,
+) (cases []TestCase) {
 	controlRuns := 0
 	for i := range seeds {
 		for j, b := range bugs {
@@ -64,10 +66,10 @@ func Plan(profiles []string, bugs []TestCase, controls int, target string, first
 	return cases
 }
 
-// Shard returns the i-th of n parts of a plan, counting from 1. Runs that are compared stay together. The assignment is
-// shuffled: a plan is periodic, so round-robin would give one part all runs of the same bugs, and the parts would
+// shardOf returns the i-th of n parts of a plan, counting from 1. Runs that are compared stay together. The assignment
+// is shuffled: a plan is periodic, so round-robin would give one part all runs of the same bugs, and the parts would
 // differ greatly in duration.
-func Shard(cases []TestCase, profiles, i, n int) (part []TestCase) {
+func shardOf(cases []TestCase, profiles, i, n int) (part []TestCase) {
 	for k, place := range rand.New(rand.NewPCG(0, 0)).Perm(len(cases) / profiles) {
 		if place%n == i-1 {
 			part = append(part, cases[k*profiles:(k+1)*profiles]...)
@@ -87,8 +89,8 @@ func appendControl(cases []TestCase, profiles []string, target string, seed uint
 	return cases
 }
 
-// Runner executes the runs of a score one at a time, because concurrent runs would compete for CPU.
-type Runner struct {
+// scoreRunner executes the runs of a score one at a time, because concurrent runs would compete for CPU.
+type scoreRunner struct {
 	// Program is the path of the sunder binary, and Out the directory of the score.
 	Program, Out string
 	Limit        time.Duration
@@ -109,14 +111,14 @@ const (
 	usualSlack = 20 * time.Second
 )
 
-// ErrSetUp means that a score was ended, because the runs of a profile keep failing before they start a cluster.
-var ErrSetUp = errors.New("the score was ended, because its runs cannot be set up; fix that, and repeat the command")
+// errSetUp means that a score was ended, because the runs of a profile keep failing before they start a cluster.
+var errSetUp = errors.New("the score was ended, because its runs cannot be set up; fix that, and repeat the command")
 
 // maxSetUpErrors is how many runs of a profile in a row may fail in this way. A single one may be an accident.
 const maxSetUpErrors = 2
 
 // Planned returns runs as the score lists them until they have a result.
-func (r Runner) Planned(cases ...TestCase) (plan []score.Planned) {
+func (r scoreRunner) Planned(cases ...TestCase) (plan []score.Planned) {
 	for _, c := range cases {
 		command := child.CommandLine(c.Args(r.Limit))
 		if r.searches(c) {
@@ -130,12 +132,12 @@ func (r Runner) Planned(cases ...TestCase) (plan []score.Planned) {
 }
 
 // Run executes the runs that the score lacks or that ended in an error, and saves the score before and after each.
-func (r Runner) Run(ctx context.Context, cases []TestCase, s *score.Score) error {
+func (r scoreRunner) Run(ctx context.Context, cases []TestCase, s *score.Score) error {
 	if err := os.MkdirAll(r.Out, 0o755); err != nil {
 		return err
 	}
 	s.Limit = r.Limit
-	scores := Scores{Score: s, Path: r.Out, System: r.System}
+	scores := scoreRecord{Score: s, Path: r.Out, System: r.System}
 	if r.System == nil {
 		scores.System = record.Machine{Program: r.Program}
 	}
@@ -173,7 +175,7 @@ func (r Runner) Run(ctx context.Context, cases []TestCase, s *score.Score) error
 			setUpErrors[c.Profile] = 0
 		}
 		if setUpErrors[c.Profile] == maxSetUpErrors {
-			return ErrSetUp
+			return errSetUp
 		}
 	}
 	return cmp.Or(scores.Publish(), ctx.Err())
@@ -188,8 +190,8 @@ func overBudget(plan []score.Planned) (marked []score.Planned) {
 }
 
 // run executes one run. An error means that it could not be recorded, and was not started.
-func (r Runner) run(
-	ctx context.Context, scores Scores, c TestCase, p score.Planned,
+func (r scoreRunner) run(
+	ctx context.Context, scores scoreRecord, c TestCase, p score.Planned,
 ) (run score.Run, setUp bool, err error) {
 	if r.searches(c) {
 		return r.search(ctx, scores, c, p)
@@ -199,7 +201,7 @@ func (r Runner) run(
 }
 
 // wasSetUp is false if a run refused to start, or its cluster never served.
-func (r Runner) wasSetUp(run score.Run, end child.Ended) bool {
+func (r scoreRunner) wasSetUp(run score.Run, end child.Ended) bool {
 	failed := end.Code == child.Usage || end.Code == child.Error
 	return !failed || served(r.Out, run.Dir)
 }

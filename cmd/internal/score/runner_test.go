@@ -20,23 +20,23 @@ import (
 
 func TestPlan(t *testing.T) {
 	bugs := []TestCase{{Target: "raft", Bug: "a"}, {Target: "raft", Bug: "b", HeldOut: true}}
-	cases := Plan([]string{"swarm", "fixed"}, bugs, 4, "raft", 7, 2)
+	cases := planRuns([]string{"swarm", "fixed"}, bugs, 4, "raft", 7, 2)
 	var words []string
 	for _, c := range cases {
 		words = append(words, fmt.Sprintf("%s/%s/%d", c.Profile, c.Bug, c.Seed-seedsOf(c.Bug)))
 	}
 	require.NotEqual(t, cases[0].Seed, cases[4].Seed, "each bug meets other settings")
-	require.Equal(t, cases[4], Plan([]string{"swarm"}, bugs[1:], 0, "raft", 7, 1)[0], "whichever other bugs are scored")
+	require.Equal(t, cases[4], planRuns([]string{"swarm"}, bugs[1:], 0, "raft", 7, 1)[0], "whichever other bugs are scored")
 	require.Equal(t, strings.Fields("swarm/a/7 fixed/a/7 swarm//7 fixed//7 swarm/b/7 fixed/b/7 swarm//8 fixed//8 "+
 		"swarm/a/8 fixed/a/8 swarm//9 fixed//9 swarm/b/8 fixed/b/8 swarm//10 fixed//10"), words)
-	require.Len(t, Plan([]string{"swarm"}, bugs, 0, "raft", 1, 3), 6)
+	require.Len(t, planRuns([]string{"swarm"}, bugs, 0, "raft", 1, 3), 6)
 	require.Equal(t, "--fail-fast --target raft --time-limit 1m0s --seed 7 --profile swarm --latency 0s --bug a",
 		strings.Join(TestCase{Profile: "swarm --latency 0s", Target: "raft", Bug: "a", Seed: 7}.Args(time.Minute), " "))
 }
 
 func TestShard(t *testing.T) {
-	cases := Plan([]string{"swarm", "fixed"}, []TestCase{{Bug: "a"}}, 20, "raft", 1, 20) // runs with and without the bug alternate
-	first, second := Shard(cases, 2, 1, 2), Shard(cases, 2, 2, 2)
+	cases := planRuns([]string{"swarm", "fixed"}, []TestCase{{Bug: "a"}}, 20, "raft", 1, 20) // runs with and without the bug alternate
+	first, second := shardOf(cases, 2, 1, 2), shardOf(cases, 2, 2, 2)
 	require.ElementsMatch(t, cases, slices.Concat(first, second))
 	require.Len(t, first, len(second))
 	bugs := map[string]bool{}
@@ -71,9 +71,9 @@ func TestRun(t *testing.T) {
 	for _, bug := range []string{"found", "missed", "unsure", "crash"} {
 		bugs = append(bugs, TestCase{Target: "raft", Bug: bug})
 	}
-	cases := Plan([]string{"swarm"}, bugs, 1, "raft", 1, 1)
+	cases := planRuns([]string{"swarm"}, bugs, 1, "raft", 1, 1)
 	ended := 0
-	r := Runner{Program: clitest.Shim(t, pretend), Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) { ended++ }}
+	r := scoreRunner{Program: clitest.Shim(t, pretend), Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) { ended++ }}
 	s := score.Score{Limit: time.Minute, Profiles: []string{"swarm"}}
 	require.NoError(t, r.Run(t.Context(), cases, &s))
 	got := map[string]score.Status{}
@@ -108,8 +108,8 @@ func TestRun(t *testing.T) {
 }
 
 // runOne returns the result of a run, which must get as far as its load.
-func runOne(t *testing.T, r Runner, c TestCase) score.Run {
-	scores := Scores{
+func runOne(t *testing.T, r scoreRunner, c TestCase) score.Run {
+	scores := scoreRecord{
 		Score: &score.Score{Limit: r.Limit}, Path: r.Out, System: record.Machine{Program: r.Program},
 	}
 	run, setUp, err := r.run(t.Context(), scores, c, r.Planned(c)[0])
@@ -122,9 +122,9 @@ func runOne(t *testing.T, r Runner, c TestCase) score.Run {
 func TestAnAttemptIsRecordedBeforeItStarts(t *testing.T) {
 	out := t.TempDir()
 	program := clitest.Shim(t, `cp "$4/score.json" "${5#--run-dir=}"; exit 1`)
-	r := Runner{Program: program, Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) {}}
+	r := scoreRunner{Program: program, Out: out, Limit: time.Minute, Ended: func(int, int, score.Run) {}}
 	var s score.Score
-	require.NoError(t, r.Run(t.Context(), Plan([]string{"swarm"}, nil, 2, "raft", 1, 1), &s))
+	require.NoError(t, r.Run(t.Context(), planRuns([]string{"swarm"}, nil, 2, "raft", 1, 1), &s))
 
 	during, err := score.Read(filepath.Join(out, s.Runs[0].Dir))
 	require.NoError(t, err)
@@ -135,7 +135,7 @@ func TestAnAttemptIsRecordedBeforeItStarts(t *testing.T) {
 }
 
 func TestAnUnrelatedViolationIsAnAlarm(t *testing.T) {
-	r := Runner{Program: clitest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute}
+	r := scoreRunner{Program: clitest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute}
 	run := runOne(t, r, TestCase{Profile: "swarm", Target: "raft", Bug: "unrelated"})
 	require.Equal(t, score.Alarm, run.Status)
 	require.Equal(t, time.Minute, run.After)
@@ -147,7 +147,7 @@ func TestSetUpErrorsEndAScore(t *testing.T) {
 		runs int
 		err  error
 	}{
-		"refused refused found":       {2, ErrSetUp},
+		"refused refused found":       {2, errSetUp},
 		"refused found refused found": {4, nil},
 		"crash crash found":           {3, nil},
 	} {
@@ -156,7 +156,7 @@ func TestSetUpErrorsEndAScore(t *testing.T) {
 			for i, bug := range strings.Fields(bugs) {
 				cases = append(cases, TestCase{Profile: "swarm", Target: "raft", Bug: bug, Seed: uint64(i)})
 			}
-			r := Runner{Program: clitest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
+			r := scoreRunner{Program: clitest.Shim(t, pretend), Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
 			s := score.Score{Schema: score.Schema, Limit: r.Limit}
 			require.ErrorIs(t, r.Run(t.Context(), cases, &s), want.err)
 			require.Len(t, s.Runs, want.runs)
@@ -178,7 +178,7 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 		{[]string{"unrelated", "found"}, score.Found},
 	} {
 		program := clitest.Shim(t, pretend)
-		r := Runner{Out: t.TempDir(), Limit: time.Minute}
+		r := scoreRunner{Out: t.TempDir(), Limit: time.Minute}
 		r.Search = func(ctx context.Context, _ TestCase, out string, ended func(child.Ended)) error {
 			for _, bug := range c.bugs {
 				end, err := child.RunIn(ctx, program, newRunDir(t, out), []string{"--bug", bug})
@@ -196,9 +196,9 @@ func TestASearchCountsAsOneRun(t *testing.T) {
 }
 
 // searchOf returns a runner whose searches make runs with these bugs of [pretend], until their context ends.
-func searchOf(t *testing.T, after func(), bugs ...string) Runner {
+func searchOf(t *testing.T, after func(), bugs ...string) scoreRunner {
 	program := clitest.Shim(t, pretend)
-	r := Runner{Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
+	r := scoreRunner{Out: t.TempDir(), Limit: time.Minute, Ended: func(int, int, score.Run) {}}
 	r.Search = func(ctx context.Context, _ TestCase, out string, ended func(child.Ended)) error {
 		for _, bug := range bugs {
 			if ctx.Err() != nil {
@@ -242,14 +242,14 @@ func TestASearchListsOtherBugsAndGoesOn(t *testing.T) {
 }
 
 func TestAnOtherBugOutlivesAKill(t *testing.T) {
-	var r Runner
+	var r scoreRunner
 	var killed score.Score
 	r = searchOf(t, func() { killed, _ = score.Read(r.Out) }, "unrelated")
 	cases := []TestCase{{Profile: "search", Bug: "b"}}
 	require.NoError(t, r.Run(t.Context(), cases, &score.Score{Tested: map[string]string{"target": "v1"}}))
 	require.Empty(t, killed.Runs)
 
-	resumed := Scores{Score: &killed, Path: r.Out, System: record.Machine{}}
+	resumed := scoreRecord{Score: &killed, Path: r.Out, System: record.Machine{}}
 	require.NoError(t, resumed.Recover(t.Context(), r.Planned(cases...)))
 	require.Len(t, killed.OtherBugs, 1)
 	require.Empty(t, killed.Runs, "the search is made again")

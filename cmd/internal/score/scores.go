@@ -11,10 +11,10 @@ import (
 	"github.com/sunder-dev/sunder/reports/score"
 )
 
-// Scores is the record of a score, with its directory. Its file is score.json alone, because that is passed around as a
-// part and as a baseline. A planned run is listed there as missing, with the directory of its attempt once that begins,
-// until it has a result.
-type Scores struct {
+// scoreRecord is the record of a score, with its directory. Its file is score.json alone, because that is passed around
+// as a part and as a baseline. A planned run is listed there as missing, with the directory of its attempt once that
+// begins, until it has a result.
+type scoreRecord struct {
 	*score.Score
 	Path   string
 	System record.System
@@ -36,27 +36,27 @@ func brokenRun(p score.Planned) score.Run {
 	}
 }
 
-// Retry says who has repeated a run.
-type Retry int
+// retry says who has repeated a run.
+type retry int
 
 const (
-	// ByUser means that the cause of an error may have been fixed.
-	ByUser Retry = iota
-	// ByScheduler means that an error has not been seen yet.
-	ByScheduler
+	// byUser means that the cause of an error may have been fixed.
+	byUser retry = iota
+	// byScheduler means that an error has not been seen yet.
+	byScheduler
 )
 
 // replaces decides which attempt of a run counts. The first result stands, because choosing the better or the worse one
 // would bias the detection rate. Only a false alarm replaces it.
-func (by Retry) replaces(earlier, later score.Status) bool {
+func (by retry) replaces(earlier, later score.Status) bool {
 	if later == score.Alarm {
 		return earlier != score.Alarm
 	}
-	return earlier == score.Broken && by == ByUser
+	return earlier == score.Broken && by == byUser
 }
 
 // count adds the result of an attempt.
-func (s Scores) count(run score.Run, by Retry) {
+func (s scoreRecord) count(run score.Run, by retry) {
 	key := keyOfRun(run)
 	switch i := slices.IndexFunc(s.Runs, func(r score.Run) bool { return keyOfRun(r) == key }); {
 	case i < 0:
@@ -68,14 +68,14 @@ func (s Scores) count(run score.Run, by Retry) {
 	s.addProfile(run.Profile)
 }
 
-func (s Scores) addProfile(profile string) {
+func (s scoreRecord) addProfile(profile string) {
 	if !slices.Contains(s.Profiles, profile) {
 		s.Profiles = append(s.Profiles, profile)
 	}
 }
 
 // Plan lists as missing those of the runs that have no verdict. They replace earlier entries of the same runs.
-func (s Scores) Plan(runs ...score.Planned) {
+func (s scoreRecord) Plan(runs ...score.Planned) {
 	done := map[runKey]bool{}
 	for _, r := range s.Runs {
 		done[keyOfRun(r)] = r.Status != score.Broken
@@ -101,7 +101,7 @@ func (s Scores) Plan(runs ...score.Planned) {
 
 // Identify adds facts to what the score has tested, unless they contradict it. A fact that only one side has belongs to
 // a profile that the other lacks.
-func (s Scores) Identify(tested record.Identity) error {
+func (s scoreRecord) Identify(tested record.Identity) error {
 	all := record.Identity{}
 	maps.Copy(all, s.Tested)
 	for _, key := range slices.Sorted(maps.Keys(tested)) {
@@ -115,7 +115,7 @@ func (s Scores) Identify(tested record.Identity) error {
 }
 
 // conflict says why the runs of another score cannot be counted together with these.
-func (s Scores) conflict(other score.Score) error {
+func (s scoreRecord) conflict(other score.Score) error {
 	bothNamed := s.Target != "" && other.Target != "" // the field is optional
 	switch {
 	case bothNamed && other.Target != s.Target:
@@ -129,7 +129,7 @@ func (s Scores) conflict(other score.Score) error {
 }
 
 // Join adds the runs of another score, those that it lacks, and its damage. The run directories stay where they are.
-func (s Scores) Join(part Scores, by Retry) error {
+func (s scoreRecord) Join(part scoreRecord, by retry) error {
 	here, hereErr := filepath.Abs(s.Path)
 	there, thereErr := filepath.Abs(part.Path)
 	way, err := filepath.Rel(here, there)
@@ -179,7 +179,7 @@ func (s Scores) Join(part Scores, by Retry) error {
 
 // Require turns the runs of a plan that have no result into errors, and returns their number. It is an error if the
 // score has a run outside the plan, other than a false alarm.
-func (s Scores) Require(plan []score.Planned) (missing int, err error) {
+func (s scoreRecord) Require(plan []score.Planned) (missing int, err error) {
 	planned := map[runKey]bool{}
 	for _, p := range plan {
 		planned[keyOfPlanned(p)] = true
@@ -194,12 +194,12 @@ func (s Scores) Require(plan []score.Planned) (missing int, err error) {
 	for _, p := range plan {
 		r := brokenRun(p)
 		r.Why = "no attempt finished this run"
-		s.count(r, ByScheduler)
+		s.count(r, byScheduler)
 	}
 	return len(s.Runs) - had, nil
 }
 
-func (s Scores) damage(path, why string) {
+func (s scoreRecord) damage(path, why string) {
 	if s.Damaged == nil {
 		s.Damaged = map[string]string{}
 	}

@@ -18,12 +18,12 @@ import (
 )
 
 // searches reports whether the run is a whole search, with an empty ledger.
-func (r Runner) searches(c TestCase) bool {
+func (r scoreRunner) searches(c TestCase) bool {
 	return r.Search != nil && strings.Fields(c.Profile)[0] == spec.ProfileSearch
 }
 
-// SearchArgs returns the arguments that all runs of its search have.
-func (c TestCase) SearchArgs() []string {
+// searchArgs returns the arguments that all runs of its search have.
+func (c TestCase) searchArgs() []string {
 	args := append([]string{"--target", c.Target, "--profile"}, strings.Fields(c.Profile)...)
 	if c.Bug != "" {
 		args = append(args, "--bug", c.Bug)
@@ -33,8 +33,8 @@ func (c TestCase) SearchArgs() []string {
 
 // search makes a search, and counts it as one run. Its time to detection includes the set-up and the checking of all
 // its runs. It goes on after a violation that the planted bug does not explain.
-func (r Runner) search(
-	ctx context.Context, scores Scores, c TestCase, p score.Planned,
+func (r scoreRunner) search(
+	ctx context.Context, scores scoreRecord, c TestCase, p score.Planned,
 ) (sum score.Run, setUp bool, err error) {
 	dir, err := scores.BeginSearch(p)
 	if err != nil {
@@ -98,9 +98,9 @@ func isForgivable(run *reports.Summary) bool {
 	return onlyShortened || run.Reason == checking.TestedTooLittle
 }
 
-func (r Runner) searchCommand(c TestCase) string {
+func (r scoreRunner) searchCommand(c TestCase) string {
 	command := fmt.Sprintf("sunder search --time-budget %s --seed %d", r.Limit, c.Seed)
-	for _, arg := range c.SearchArgs() {
+	for _, arg := range c.searchArgs() {
 		command += " " + foreign.Quote(arg)
 	}
 	return command

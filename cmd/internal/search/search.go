@@ -142,8 +142,8 @@ type state struct {
 	mostEpisodes map[string]int
 }
 
-// ErrDirectory wraps the reasons why a search cannot use its directory or its ledger.
-var ErrDirectory = errors.New("the search cannot begin")
+// errDirectory wraps the reasons why a search cannot use its directory or its ledger.
+var errDirectory = errors.New("the search cannot begin")
 
 // Run searches until the budget is spent or ctx ends, and returns its result. Once it has begun, errors are part of
 // that result.
@@ -153,7 +153,7 @@ func (s Search) Run(ctx context.Context) (reports.Suite, error) {
 	}
 	st, damage, err := s.open(ctx)
 	if err != nil {
-		return reports.Suite{}, fmt.Errorf("%w: %w", ErrDirectory, err)
+		return reports.Suite{}, fmt.Errorf("%w: %w", errDirectory, err)
 	}
 	defer st.dir.Close()
 

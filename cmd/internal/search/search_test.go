@@ -255,7 +255,7 @@ func TestUnusableDirectories(t *testing.T) {
 			require.NoError(t, os.WriteFile(filepath.Join(out, name), []byte(text), 0o644))
 		}
 		_, err := scripted(out, "valid").Run(t.Context())
-		require.ErrorIs(t, err, ErrDirectory)
+		require.ErrorIs(t, err, errDirectory)
 		require.ErrorContains(t, err, want)
 		for name, text := range files {
 			stored, err := os.ReadFile(filepath.Join(out, name))

@@ -300,7 +300,7 @@ func (n *Night) end(r *Row) {
 		r.Informed = nil
 	}
 
-	if r.IsWatched() && (len(r.Sources) == 0 || slices.ContainsFunc(r.Sources, n.owns)) {
+	if r.isWatched() && (len(r.Sources) == 0 || slices.ContainsFunc(r.Sources, n.owns)) {
 		r.Watched++
 	}
 }

@@ -186,14 +186,14 @@ func (r *Row) apply(e event) bool {
 }
 
 // Active reports whether later nights look for the row, and so need its evidence.
-func (r Row) Active() bool { return r.State.Open() || r.IsWatched() || r.isUnreported() }
+func (r Row) Active() bool { return r.State.Open() || r.isWatched() || r.isUnreported() }
 
 func (r Row) isUnreported() bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Unreported })
 }
 
-// IsWatched reports whether the row was declared fixed so recently that it is still repeated.
-func (r Row) IsWatched() bool {
+// isWatched reports whether the row was declared fixed so recently that it is still repeated.
+func (r Row) isWatched() bool {
 	return r.State == Settled && r.Claim.Settles == reports.StateFixed && r.Watched < watchedNights
 }
 

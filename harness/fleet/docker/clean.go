@@ -33,8 +33,8 @@ type Cleaned struct {
 	Kept string
 }
 
-// Clean removes the leftovers of dead runs. It leaves live runs alone.
-func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
+// clean removes the leftovers of dead runs. It leaves live runs alone.
+func (e *Engine) clean(ctx context.Context) ([]Cleaned, error) {
 	done, err := lockCleanUp(ctx)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (e *Engine) Clean(ctx context.Context) ([]Cleaned, error) {
 	return all, errors.Join(errs...)
 }
 
-// cleanLease is [Engine.Clean] for the run with one of this user's leases.
+// cleanLease is [Engine.clean] for the run with one of this user's leases.
 func (e *Engine) cleanLease(ctx context.Context, lease string) error {
 	done, err := lockCleanUp(ctx)
 	if err != nil {

@@ -38,7 +38,7 @@ func TestFleet(t *testing.T) {
 				engine := anEngine(t)
 				change(engine)
 				f := New(engine, Config{Name: t.Name(), Agent: own, Image: p.image, Program: p.path})
-				f.Offer(Can()...)
+				f.Offer(capabilities()...)
 				return f
 			}
 			c := fleettest.Config{Reuse: true, New: func() (node.Fleet, target.Target, error) {

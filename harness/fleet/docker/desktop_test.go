@@ -46,7 +46,7 @@ func TestErrorsInAProgressStream(t *testing.T) {
 			_, _ = w.Write([]byte(last))
 		}))
 		var reported []string
-		err := fake.connect(t).Pull(t.Context(), "localhost/store:1", func(line string) { reported = append(reported, line) })
+		err := fake.connect(t).pull(t.Context(), "localhost/store:1", func(line string) { reported = append(reported, line) })
 		require.ErrorContains(t, err, want)
 		require.Equal(t, []string{"3f Downloading 25 %"}, reported)
 	}

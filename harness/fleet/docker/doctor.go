@@ -123,7 +123,7 @@ func kernel(ctx context.Context, engine *Engine) []provider.Prerequisite {
 		What:    "containers",
 		Unknown: "not checked: it needs an image of this sunder, which 'sunder images build raft' or the first run makes",
 	}}
-	unsuited := programs.CheckSelf(engine.Arch())
+	unsuited := programs.CheckSelf(engine.arch())
 	if unsuited != nil {
 		unchecked[0].Unknown += "; " + unsuited.Error()
 	}

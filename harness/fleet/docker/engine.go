@@ -101,8 +101,8 @@ func (e *Engine) look(ctx context.Context) error {
 // Close ends the connections to the engine.
 func (e *Engine) Close() error { return e.client.Close() }
 
-// Arch is the engine's processor architecture as Go names it.
-func (e *Engine) Arch() string {
+// arch is the engine's processor architecture as Go names it.
+func (e *Engine) arch() string {
 	switch a := e.info.Architecture; a {
 	case "x86_64":
 		return "amd64"

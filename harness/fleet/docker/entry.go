@@ -22,7 +22,7 @@ import (
 func Entry() provider.Entry {
 	return provider.Entry{
 		About:  "containers in a private network, with packet rules on each link",
-		Can:    Can(),
+		Can:    capabilities(),
 		Weight: 3,
 		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
@@ -46,7 +46,7 @@ func clean(ctx context.Context) (removed []string, err error) {
 		return nil, err
 	}
 	defer engine.Close()
-	runs, err := engine.Clean(ctx)
+	runs, err := engine.clean(ctx)
 	for _, r := range runs {
 		if r.Kept != "" {
 			removed = append(removed, fmt.Sprintf("kept     %s: %s", r.Run, r.Kept))

@@ -138,8 +138,8 @@ func (f *Fleet) ProgramOf(version string) string { return "/.sunder/versions/" +
 // SetSpeed implements [node.Accelerator].
 func (f *Fleet) SetSpeed(times int, origin time.Time) { f.speed, f.origin = times, origin }
 
-// Can returns the capabilities of the fleet, if the engine allows all features.
-func Can() []capability.Name {
+// capabilities returns the capabilities of the fleet, if the engine allows all features.
+func capabilities() []capability.Name {
 	return slices.Concat(packets.Can(), nodehost.Costly, []capability.Name{
 		capability.NodeAddress, capability.NodeProgram, capability.NodeImage, capability.NodeKill, capability.NodeStop,
 		capability.NodePause, capability.NodeUnplug, capability.NodeWipe, capability.NodeRot, capability.NodeRelaunch,
@@ -149,7 +149,7 @@ func Can() []capability.Name {
 
 // Can implements [node.Fleet]. From Plan on at the latest, it leaves out what the engine does not allow.
 func (f *Fleet) Can() []capability.Name {
-	return slices.DeleteFunc(Can(), func(c capability.Name) bool {
+	return slices.DeleteFunc(capabilities(), func(c capability.Name) bool {
 		return f.lacks[c] != "" || f.noTap && c == capability.LinkTap ||
 			slices.Contains(nodehost.Costly, c) && !slices.Contains(f.wanted, c)
 	})
@@ -166,7 +166,7 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if len(ports) == 0 {
 		return errors.New("a node without ports cannot be reached")
 	}
-	if _, err := f.engine.Clean(ctx); err != nil {
+	if _, err := f.engine.clean(ctx); err != nil {
 		slog.Warn("some leftovers of dead runs could not be removed; 'sunder clean' may help", "err", err) // not fatal
 	}
 	if err := f.prepare(ctx); err != nil {

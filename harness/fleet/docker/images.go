@@ -102,7 +102,7 @@ func (e *Engine) importLayer(
 	answer, err := e.client.ImageImport(ctx, image.ImportSource{Source: layer, SourceName: "-"}, ref, image.ImportOptions{
 		Message:  "made by sunder",
 		Changes:  append(changes, fmt.Sprintf("LABEL %s=%q", labelImage, about)),
-		Platform: "linux/" + e.Arch(),
+		Platform: "linux/" + e.arch(),
 	})
 	if err != nil {
 		return fmt.Errorf("make image %s: %w", ref, err)
@@ -162,7 +162,7 @@ func (e *Engine) self(ctx context.Context, say io.Writer) (program, digest strin
 		return "", "", nil, err
 	}
 	done = func() { _ = os.RemoveAll(dir) } // best effort: it is a temporary directory
-	if program, digest, err = programs.Self(ctx, e.Arch(), dir, say); err != nil {
+	if program, digest, err = programs.Self(ctx, e.arch(), dir, say); err != nil {
 		done()
 	}
 	return program, digest, done, err

@@ -53,7 +53,7 @@ func TestPull(t *testing.T) {
 	ref := aRegistry(t) + "/some/image:v1"
 	ctx := t.Context()
 	silent := func(string) {}
-	require.Error(t, e.Pull(ctx, ref, silent), "it is not there yet")
+	require.Error(t, e.pull(ctx, ref, silent), "it is not there yet")
 
 	require.NoError(t, e.client.ImageTag(ctx, own, ref))
 	push, err := e.client.ImagePush(ctx, ref, image.PushOptions{RegistryAuth: "e30="})
@@ -67,12 +67,12 @@ func TestPull(t *testing.T) {
 	require.False(t, ok)
 
 	reported := 0
-	require.NoError(t, e.Pull(ctx, ref, func(string) { reported++ }))
+	require.NoError(t, e.pull(ctx, ref, func(string) { reported++ }))
 	require.Positive(t, reported)
 	_, ok, err = e.HasImage(ctx, ref)
 	require.NoError(t, err)
 	require.True(t, ok)
 	_, err = e.client.ImageRemove(ctx, ref, image.RemoveOptions{})
 	require.NoError(t, err)
-	require.ErrorContains(t, e.Pull(ctx, "127.0.0.1:1/nobody:v1", silent), "refused")
+	require.ErrorContains(t, e.pull(ctx, "127.0.0.1:1/nobody:v1", silent), "refused")
 }

@@ -150,7 +150,7 @@ func TestCleanImages(t *testing.T) {
 	defer engine.Close()
 	own, err := ownImage()
 	require.NoError(t, err)
-	program, _, err := programs.Self(t.Context(), engine.Arch(), t.TempDir(), io.Discard)
+	program, _, err := programs.Self(t.Context(), engine.arch(), t.TempDir(), io.Discard)
 	require.NoError(t, err)
 	const old = ownImages + "0ld"
 	require.NoError(t, engine.Import(t.Context(), old, program, agentProgram, "sunder (old)"))

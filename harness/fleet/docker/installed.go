@@ -55,9 +55,9 @@ func (e *Engine) filesImage(ctx context.Context, files []string, say io.Writer) 
 
 // runsHere returns an error if this machine's programs cannot run in the engine's containers.
 func runsHere(e *Engine) error {
-	if runtime.GOOS != "linux" || runtime.GOARCH != e.Arch() {
+	if runtime.GOOS != "linux" || runtime.GOARCH != e.arch() {
 		return fmt.Errorf("the engine runs programs for linux/%s, but this machine's are for %s/%s",
-			e.Arch(), runtime.GOOS, runtime.GOARCH)
+			e.arch(), runtime.GOOS, runtime.GOARCH)
 	}
 	return nil
 }

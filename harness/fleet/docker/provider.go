@@ -15,7 +15,7 @@ import (
 
 // disableReaper must be called before testcontainers reads its settings, which it does once. Its reaper kills
 // everything ten seconds after a controller is gone, and must itself be pulled and given the engine's socket. sunder
-// labels its resources instead; see [Engine.Clean].
+// labels its resources instead; see [Engine.clean].
 func disableReaper() error { return os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true") }
 
 // configuredEndpoints returns the endpoints in ~/.testcontainers.properties: those that take precedence over the

@@ -15,9 +15,9 @@ import (
 	"github.com/docker/docker/api/types/registry"
 )
 
-// Pull pulls an image from its registry, and calls progress with each status line. It sends the registry's login from
+// pull pulls an image from its registry, and calls progress with each status line. It sends the registry's login from
 // the user's Docker configuration or credential helper.
-func (e *Engine) Pull(ctx context.Context, ref string, progress func(string)) error {
+func (e *Engine) pull(ctx context.Context, ref string, progress func(string)) error {
 	l, err := loginFor(ctx, ref)
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func TestAPullSendsTheLogin(t *testing.T) {
 			fake.on("POST /images/create", guarded)
 			fake.on("GET /distribution/"+c.image+"/json", guarded)
 			e := fake.connect(t)
-			for _, err := range []error{e.reachable(t.Context(), c.image), e.Pull(t.Context(), c.image, func(string) {})} {
+			for _, err := range []error{e.reachable(t.Context(), c.image), e.pull(t.Context(), c.image, func(string) {})} {
 				if c.err == "" {
 					require.NoError(t, err)
 				} else {

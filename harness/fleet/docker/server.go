@@ -164,9 +164,9 @@ func (s server) currentWithNotes(ctx context.Context) (string, error) {
 		return "", err
 	}
 	recipe := s.run.Target.Source(s.version)
-	_, there, err := programs.Cached(recipe, s.engine.Arch())
+	_, there, err := programs.Cached(recipe, s.engine.arch())
 	if there {
-		_, err = programs.Program(ctx, recipe, s.engine.Arch(), false, s.run.Say)
+		_, err = programs.Program(ctx, recipe, s.engine.arch(), false, s.run.Say)
 	}
 	return ref, err
 }
@@ -185,7 +185,7 @@ func (s server) build(ctx context.Context) (string, error) {
 // buildable returns an error if sunder certainly cannot build the server's image.
 func (s server) buildable() error {
 	recipe := s.run.Target.Source(s.version)
-	if _, cached, err := programs.Cached(recipe, s.engine.Arch()); cached || err != nil {
+	if _, cached, err := programs.Cached(recipe, s.engine.arch()); cached || err != nil {
 		return err
 	}
 	if _, err := exec.LookPath("go"); err != nil {
@@ -239,7 +239,7 @@ func (e *Engine) BuildImage(ctx context.Context, r programs.Recipe, anew bool, s
 	if ok, err := e.hasBuilt(ctx, r); ok && !anew || err != nil {
 		return false, err
 	}
-	program, err := programs.Program(ctx, r, e.Arch(), anew, say)
+	program, err := programs.Program(ctx, r, e.arch(), anew, say)
 	if err != nil {
 		return false, err
 	}
@@ -264,7 +264,7 @@ func pull(ctx context.Context, engine *Engine, ref string, say io.Writer) error 
 	fmt.Fprintf(say, "pulling %s\n", ref)
 	ctx, stalled := newStall(ctx, pullPatience)
 	defer stalled.stop()
-	err := engine.Pull(ctx, ref, func(string) { stalled.moved() })
+	err := engine.pull(ctx, ref, func(string) { stalled.moved() })
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("pull %s: %w", ref, context.Cause(ctx))
 	}

@@ -76,7 +76,7 @@ func (s imageSupply) engine(t *testing.T) *Engine {
 	}))
 	e := fake.connect(t)
 	if s.buildable {
-		path, _, err := programs.Cached(recipe, e.Arch())
+		path, _, err := programs.Cached(recipe, e.arch())
 		require.NoError(t, err)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		require.NoError(t, os.WriteFile(path, []byte("a program"), 0o755))
@@ -130,7 +130,7 @@ func TestTheImageOfACheckoutRepeatsTheWarningsOfItsBuild(t *testing.T) {
 	recipe := programs.Recipe{Name: "kv", Edition: programs.SourceEdition, Checkout: &programs.Checkout{Pinned: snapshot}}
 	fake.on("GET /images/"+recipe.Ref()+"/json", object{"Config": object{"Labels": object{labelRecipe: recipe.Fingerprint()}}})
 	e := fake.connect(t)
-	path, _, err := programs.Cached(recipe, e.Arch())
+	path, _, err := programs.Cached(recipe, e.arch())
 	require.NoError(t, err)
 	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 	require.NoError(t, os.WriteFile(path, []byte("a program"), 0o755))

@@ -68,8 +68,8 @@ func Test(t *testing.T, c Config) {
 	})
 }
 
-// Check runs the checks in order, and returns the first failure.
-func Check(ctx context.Context, c Config) error {
+// checkFleet runs the checks in order, and returns the first failure.
+func checkFleet(ctx context.Context, c Config) error {
 	var failure error
 	err := c.each(ctx, func(name string, run func() error) bool {
 		if err := run(); err != nil {

@@ -196,7 +196,7 @@ func TestTheSuite(t *testing.T) {
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			err := Check(t.Context(), Config{New: func() (node.Fleet, target.Target, error) {
+			err := checkFleet(t.Context(), Config{New: func() (node.Fleet, target.Target, error) {
 				again := *w
 				again.Fake, again.mu = harnesstest.New(harnesstest.Mistakes{}), &sync.Mutex{}
 				return &again, fakeTarget{again.Fake}, nil

@@ -17,7 +17,7 @@ import (
 func Entry() provider.Entry {
 	return provider.Entry{
 		About:  "child processes on the loopback interface, with a TCP proxy on each link",
-		Can:    Can(),
+		Can:    capabilities(),
 		Weight: 2,
 		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}

@@ -62,8 +62,8 @@ func New(dir string, latency time.Duration) *Fleet {
 	return &Fleet{dir: dir, program: program, latency: latency, plan: map[string]map[string]string{}, links: newLinks()}
 }
 
-// Can returns the capabilities of the fleet.
-func Can() []capability.Name {
+// capabilities returns the capabilities of the fleet.
+func capabilities() []capability.Name {
 	return []capability.Name{
 		capability.NodeKill, capability.NodeStop, capability.NodePause, capability.NodeWipe, capability.NodeRot,
 		capability.NodeRelaunch,
@@ -72,7 +72,7 @@ func Can() []capability.Name {
 }
 
 // Can implements [node.Fleet].
-func (f *Fleet) Can() []capability.Name { return append(Can(), f.offered...) }
+func (f *Fleet) Can() []capability.Name { return append(capabilities(), f.offered...) }
 
 // Offer enables clock faults and failpoints, which only a program that sunder has built supports. It ignores other
 // capabilities. Call it before any other method.
@@ -235,7 +235,7 @@ func (f *Fleet) Launch(ctx context.Context, s node.Spec, log io.Writer) (node.No
 // Shape implements [node.Shaper].
 func (f *Fleet) Shape(_ context.Context, links map[node.Link]node.Impairment) error {
 	for l, i := range links {
-		if err := capability.Check("link "+l.String(), i.Needs(), "the local fleet", Can()); err != nil {
+		if err := capability.Check("link "+l.String(), i.Needs(), "the local fleet", capabilities()); err != nil {
 			return err
 		}
 	}

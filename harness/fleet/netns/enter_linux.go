@@ -38,8 +38,8 @@ const interruptGrace = 3 * time.Minute
 // Inside reports whether this process is in namespaces that [Enter] made.
 func Inside() bool { return strings.HasPrefix(os.Getenv(roleEnv), roleRun) }
 
-// Door returns a command prefix with which another terminal can reach the nodes.
-func Door() string {
+// door returns a command prefix with which another terminal can reach the nodes.
+func door() string {
 	return fmt.Sprintf("nsenter --preserve-credentials -U -n -t $(pgrep -P %s)", os.Getenv(outsideEnv))
 }
 

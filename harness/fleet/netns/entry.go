@@ -30,7 +30,7 @@ import (
 func Entry() provider.Entry {
 	return provider.Entry{
 		About:  "processes in network namespaces, with packet rules on each link; needs Linux, but no root or containers",
-		Can:    Can(),
+		Can:    capabilities(),
 		Weight: 1,
 		New: func(flags *flag.FlagSet) provider.Options {
 			o := &options{}
@@ -43,8 +43,8 @@ func Entry() provider.Entry {
 	}
 }
 
-// Can returns the capabilities of the fleet, if the kernel has all features.
-func Can() []capability.Name {
+// capabilities returns the capabilities of the fleet, if the kernel has all features.
+func capabilities() []capability.Name {
 	return append(packets.Can(),
 		capability.NodeAddress, capability.NodeProgram, capability.NodeKill, capability.NodeStop, capability.NodePause,
 		capability.NodeUnplug,
@@ -129,7 +129,7 @@ func (o *options) Enter(
 }
 
 // Door implements [provider.SandboxJoiner].
-func (o *options) Door() string { return Door() }
+func (o *options) Door() string { return door() }
 
 // Open implements [provider.Options].
 func (o *options) Open(ctx context.Context, c provider.Config) (node.Fleet, map[string]string, error) {

@@ -93,7 +93,7 @@ func (f *Fleet) probe() []capability.Name {
 		have = slices.DeleteFunc(have, func(c capability.Name) bool { return slices.Contains(lacking, c) })
 	}
 
-	ruleOut("the kernel refuses their packet rules; see 'sunder doctor'", capability.Missing(Can(), have)...)
+	ruleOut("the kernel refuses their packet rules; see 'sunder doctor'", capability.Missing(capabilities(), have)...)
 	if slices.Contains(f.offered, capability.NodeDisk) {
 		if err := disk.Try(); err != nil {
 			ruleOut(fmt.Sprintf("/dev/fuse cannot be used (%v)", err), capability.NodeDisk, capability.NodeFileNames)
@@ -139,7 +139,7 @@ func (f *Fleet) ProgramOf(version string) string { return f.others[version] }
 // Can implements [node.Fleet].
 func (f *Fleet) Can() []capability.Name { return f.can() }
 
-// can returns the capabilities of [Can] that this kernel supports.
+// can returns the capabilities of [capabilities] that this kernel supports.
 func can() []capability.Name {
 	thread := process.NewThread()
 	defer thread.Close()
@@ -151,7 +151,7 @@ func can() []capability.Name {
 		}
 		return err
 	})
-	return slices.DeleteFunc(Can(), func(c capability.Name) bool { return slices.Contains(lacks, c) })
+	return slices.DeleteFunc(capabilities(), func(c capability.Name) bool { return slices.Contains(lacks, c) })
 }
 
 // Plan implements [node.Fleet]: it makes the network.

@@ -48,7 +48,7 @@ func TestFleetWithDisks(t *testing.T) {
 	fleettest.Test(t, fleettest.Config{New: func() (node.Fleet, target.Target, error) {
 		target, err := raft.New(nil)
 		f := New(t.TempDir(), os.Args[0])
-		f.Offer(Can()...)
+		f.Offer(capabilities()...)
 		require.Contains(t, f.Can(), capability.NodeDisk)
 		return f, target, err
 	}, NewForStub: func() (node.Fleet, error) {
@@ -56,7 +56,7 @@ func TestFleetWithDisks(t *testing.T) {
 		self, err := os.Executable()
 		require.NoError(t, err)
 		f := New(t.TempDir(), self)
-		f.Offer(Can()...)
+		f.Offer(capabilities()...)
 		f.Stock(map[string]string{fleettest.OtherVersion: other})
 		return f, os.Symlink(self, other)
 	}})

@@ -26,8 +26,8 @@ func Enter(context.Context, []string, *os.File, io.Writer, io.Writer) (code int,
 	return 0, errNotLinux
 }
 
-// Door returns "" on systems other than Linux.
-func Door() string { return "" }
+// door returns "" on systems other than Linux.
+func door() string { return "" }
 
 // New returns nil: no process is ever inside namespaces on this system.
 func New(string, string) node.Fleet { return nil }

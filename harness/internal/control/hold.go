@@ -66,7 +66,7 @@ func (in *Injection) Stop(ctx context.Context, nodes ...string) error {
 		}
 		return n.Kill(ctx)
 	}
-	return in.Hold(ctx, node.State{Name: "stopped", Ends: true, Enter: stop, Leave: StartNode}, nodes...)
+	return in.Hold(ctx, node.State{Name: "stopped", Ends: true, Enter: stop, Leave: startNode}, nodes...)
 }
 
 // enterResult is the effect of a state on several nodes.

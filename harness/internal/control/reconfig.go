@@ -118,7 +118,7 @@ func (r *reconfigurer) remove(ctx context.Context, target target.MembershipChang
 // resumeRemoval asks for the removal again. The node runs meanwhile if the others may need its vote.
 func (r *reconfigurer) resumeRemoval(ctx context.Context, target target.MembershipChanger, s *supervisor) error {
 	if r.mayNeedVote() && !s.running() {
-		if err := s.restart(ctx, StartNode); err != nil {
+		if err := s.restart(ctx, startNode); err != nil {
 			return err
 		}
 	}
@@ -259,5 +259,5 @@ func (r *reconfigurer) setVersion(ctx context.Context, s *supervisor, version st
 	if err := s.node.Kill(ctx); err != nil {
 		return err
 	}
-	return s.restart(ctx, StartNode)
+	return s.restart(ctx, startNode)
 }

@@ -89,7 +89,7 @@ func (r *reconfigurer) keepUnlessRemoved(ctx context.Context, s *supervisor) err
 	})
 	s.state.expectExit(!s.running())
 	if !s.running() {
-		if err := s.restart(ctx, StartNode); err != nil {
+		if err := s.restart(ctx, startNode); err != nil {
 			return err
 		}
 	}

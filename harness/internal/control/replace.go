@@ -35,11 +35,11 @@ func (in *Injection) replace(ctx context.Context, name string, running bool) err
 	if !ok {
 		return fmt.Errorf("the target's members cannot be replaced: %w", capability.ErrUnsupported)
 	}
-	end := KillNode
+	end := killNode
 	if running {
 		end = func(ctx context.Context, n node.Node) error {
 			in.removeRunning(ctx, target, n)
-			return KillNode(context.WithoutCancel(ctx), n) // it may have been removed, and must not stay
+			return killNode(context.WithoutCancel(ctx), n) // it may have been removed, and must not stay
 		}
 	}
 	if err := in.endForReplacement(ctx, name, end); err != nil {
@@ -99,7 +99,7 @@ func (in *Injection) endForReplacement(ctx context.Context, name string, end nod
 			s.state.update(func(n *nodeState) { n.loggedRemoval = time.Time{} })
 		}
 	}
-	if err := in.Hold(ctx, node.State{Name: "replaced", Ends: true, Enter: end, Leave: StartNode}, name); err != nil {
+	if err := in.Hold(ctx, node.State{Name: "replaced", Ends: true, Enter: end, Leave: startNode}, name); err != nil {
 		return err
 	}
 	c.byName[name].state.update(func(n *nodeState) { n.phase = phaseLeaving })

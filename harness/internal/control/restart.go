@@ -116,5 +116,5 @@ func (c *Cluster) Rebuild(ctx context.Context, prepare func(node.Placement) erro
 	if err != nil {
 		return err
 	}
-	return c.each(c.Members(), func(s *supervisor) error { return s.start(ctx, StartNode) })
+	return c.each(c.Members(), func(s *supervisor) error { return s.start(ctx, startNode) })
 }

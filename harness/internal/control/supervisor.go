@@ -20,9 +20,9 @@ const drainTimeout = 2 * time.Second
 // nodeAction is an action on one node, such as [node.State].Enter.
 type nodeAction = func(context.Context, node.Node) error
 
-// StartNode and KillNode are the plain actions on a node.
-func StartNode(ctx context.Context, n node.Node) error { return n.Start(ctx) }
-func KillNode(ctx context.Context, n node.Node) error  { return n.Kill(ctx) }
+// startNode and killNode are the plain actions on a node.
+func startNode(ctx context.Context, n node.Node) error { return n.Start(ctx) }
+func killNode(ctx context.Context, n node.Node) error  { return n.Kill(ctx) }
 
 // supervisor runs the process of one node. It combines the states that overlapping faults hold the node in, and reports
 // exits that no fault caused.
@@ -170,7 +170,7 @@ func (s *supervisor) leave(ctx context.Context, state node.State) (rejoin bool, 
 		case s.repair != nil:
 			how = s.repair
 		case state.Repairs && !s.damaged: // another fault had killed the node first
-			how = StartNode
+			how = startNode
 		}
 		s.repair, s.damaged = nil, false
 		if now.replaced() {
@@ -191,5 +191,5 @@ func (s *supervisor) revive(ctx context.Context) error {
 	if before := s.state.update(func(n *nodeState) { n.exited = false }); !before.exited || before.killed() {
 		return nil
 	}
-	return s.restart(ctx, StartNode)
+	return s.restart(ctx, startNode)
 }

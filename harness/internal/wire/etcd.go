@@ -15,10 +15,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Etcd is the protocol of etcd's package rafthttp, in versions 3.4 to 3.7. A member fetches two endless responses from
-// each peer, one with appends and one with all other messages. While these are down, and for snapshots, the sender
-// posts single messages. Any connection may also be used for other requests, such as probes.
-func Etcd() (client, server func(*stream) error) {
+// etcdDecoder is the protocol of etcd's package rafthttp, in versions 3.4 to 3.7. A member fetches two endless
+// responses from each peer, one with appends and one with all other messages. While these are down, and for snapshots,
+// the sender posts single messages. Any connection may also be used for other requests, such as probes.
+func etcdDecoder() (client, server func(*stream) error) {
 	c := &etcdConn{}
 	return c.requests, c.responses
 }

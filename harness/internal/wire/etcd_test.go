@@ -114,6 +114,6 @@ func etcdPosts() []turn {
 
 func TestEtcd(t *testing.T) {
 	for name, turns := range map[string][]turn{"appends": etcdAppends(), "messages": etcdMessages(), "posts": etcdPosts()} {
-		t.Run(name, func(t *testing.T) { converse(t, Etcd, turns) })
+		t.Run(name, func(t *testing.T) { converse(t, etcdDecoder, turns) })
 	}
 }

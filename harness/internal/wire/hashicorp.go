@@ -10,11 +10,11 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// Hashicorp returns the protocol of hashicorp/raft's NetworkTransport. A request is a type byte and a MessagePack
-// value, and a response is an error text and a value. Responses come in the order of the requests.
+// hashicorpDecoder returns the protocol of hashicorp/raft's NetworkTransport. A request is a type byte and a
+// MessagePack value, and a response is an error text and a value. Responses come in the order of the requests.
 //
 // On a port that is shared with other protocols, Raft's connections begin with prefix.
-func Hashicorp(prefix string) Protocol {
+func hashicorpDecoder(prefix string) Protocol {
 	return func() (client, server func(*stream) error) {
 		c := &hashicorpConn{prefix: prefix}
 		return c.requests, c.responses

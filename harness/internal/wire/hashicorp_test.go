@@ -62,7 +62,7 @@ func hashicorpTurns() []turn {
 }
 
 func TestHashicorpTellsWhereALogEnds(t *testing.T) {
-	l := newLink(t, Hashicorp(""))
+	l := newLink(t, hashicorpDecoder(""))
 	var lacks []Message
 	l.sink = sinkFunc(func(m Message) {
 		if m.Type == history.MessageLack {
@@ -87,6 +87,6 @@ func (f sinkFunc) Message(m Message) { f(m) }
 func (sinkFunc) Lost(why string)     { panic(why) }
 
 func TestHashicorp(t *testing.T) {
-	converse(t, Hashicorp("\x01"), hashicorpTurns())
-	converse(t, Hashicorp(""), hashicorpTurns()[1:])
+	converse(t, hashicorpDecoder("\x01"), hashicorpTurns())
+	converse(t, hashicorpDecoder(""), hashicorpTurns()[1:])
 }

@@ -53,9 +53,9 @@ type Assembler struct {
 // ProtocolOf returns the protocol of a target.
 func ProtocolOf(w target.RaftWire) Protocol {
 	if w.Protocol == target.HashicorpRaft {
-		return Hashicorp(w.Prefix)
+		return hashicorpDecoder(w.Prefix)
 	}
-	return Etcd
+	return etcdDecoder
 }
 
 // NewAssembler returns an assembler for nodes with the given addresses. The caller must call [Assembler.Close].

@@ -104,9 +104,9 @@ func converse(t *testing.T, p Protocol, turns []turn) {
 // However the segments are cut, ordered and repeated, the messages are the same.
 func TestReassembly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p, turns := Protocol(Etcd), etcdAppends()
+		p, turns := Protocol(etcdDecoder), etcdAppends()
 		if rapid.Bool().Draw(t, "hashicorp") {
-			p, turns = Hashicorp("\x01"), hashicorpTurns()
+			p, turns = hashicorpDecoder("\x01"), hashicorpTurns()
 		}
 		l := newLink(t, p)
 		var want []string
@@ -200,7 +200,7 @@ func TestConnections(t *testing.T) {
 		}, 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLink(t, Hashicorp(""))
+			l := newLink(t, hashicorpDecoder(""))
 			test.play(l)
 			require.Len(t, l.messages, test.messages)
 			if test.lost == "" {
@@ -221,12 +221,12 @@ func TestOtherProtocols(t *testing.T) {
 		data     string
 		tls      bool
 	}{
-		"etcd with TLS":       {Etcd, hello, true},
-		"etcd's gRPC":         {Etcd, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00", false},
-		"hashicorp with TLS":  {Hashicorp(""), hello, true},
-		"TLS after a prefix":  {Hashicorp("r"), "r" + hello, true},
-		"Consul with TLS":     {Hashicorp("\x01"), "\x03" + hello, true},
-		"Consul's other RPCs": {Hashicorp("\x01"), "\x04\x00\x01", false},
+		"etcd with TLS":       {etcdDecoder, hello, true},
+		"etcd's gRPC":         {etcdDecoder, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00", false},
+		"hashicorp with TLS":  {hashicorpDecoder(""), hello, true},
+		"TLS after a prefix":  {hashicorpDecoder("r"), "r" + hello, true},
+		"Consul with TLS":     {hashicorpDecoder("\x01"), "\x03" + hello, true},
+		"Consul's other RPCs": {hashicorpDecoder("\x01"), "\x04\x00\x01", false},
 	} {
 		l := newLink(t, test.protocol)
 		l.write(client, []byte(test.data))
@@ -264,15 +264,15 @@ func fuzzProtocol(f *testing.F, p Protocol, seeds ...[]turn) {
 	})
 }
 
-func FuzzEtcd(f *testing.F) { fuzzProtocol(f, Etcd, etcdAppends(), etcdMessages(), etcdPosts()) }
+func FuzzEtcd(f *testing.F) { fuzzProtocol(f, etcdDecoder, etcdAppends(), etcdMessages(), etcdPosts()) }
 
-func FuzzHashicorp(f *testing.F) { fuzzProtocol(f, Hashicorp("\x01"), hashicorpTurns()) }
+func FuzzHashicorp(f *testing.F) { fuzzProtocol(f, hashicorpDecoder("\x01"), hashicorpTurns()) }
 
 func FuzzPacket(f *testing.F) {
 	f.Add([]byte("\x45\x00\x00\x00\x00\x00\x00\x00\x00\x06\x00\x00\x0a\x4d\x00\x0b\x0a\x4d\x00\x0c" +
 		"\x9c\x40\x1b\x59\x00\x00\x00\x01\x00\x00\x00\x00\x50\x00\x00\x00\x00\x00\x00\x00data"))
 	f.Fuzz(func(t *testing.T, ip []byte) {
-		l := newLink(t, Etcd)
+		l := newLink(t, etcdDecoder)
 		l.Packet(l.now, ip)
 		l.Close()
 		require.Zero(t, l.held)
@@ -294,8 +294,8 @@ func BenchmarkAppend(b *testing.B) {
 		append   turn
 		answer   []byte
 	}{
-		"etcd": {Etcd, etcdAppends()[:2], turn{from: server, data: chunk(tagEntries, 1, sized(entry(4, 2, data)), 3)}, nil},
-		"hashicorp": {Hashicorp(""), nil, turn{from: client, data: rpc(rpcAppendEntries, map[string]any{
+		"etcd": {etcdDecoder, etcdAppends()[:2], turn{from: server, data: chunk(tagEntries, 1, sized(entry(4, 2, data)), 3)}, nil},
+		"hashicorp": {hashicorpDecoder(""), nil, turn{from: client, data: rpc(rpcAppendEntries, map[string]any{
 			"Term": 2, "Entries": []any{map[string]any{"Index": 4, "Term": 2, "Data": data}},
 		})}, response("", "Success", true)},
 	} {
@@ -339,7 +339,7 @@ func TestTrafficAfterALoss(t *testing.T) {
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLink(t, Hashicorp("r"))
+			l := newLink(t, hashicorpDecoder("r"))
 			tt.before(l)
 			l.Missed("a full ring")
 			tt.after(l)

@@ -24,8 +24,8 @@ type candidate struct {
 
 var imageVariant = regexp.MustCompile(`-(amd64|arm64|enterprise|fips)$`)
 
-// HasImage reports whether the name of an image is that of the server.
-func (s Server) HasImage(image string) bool {
+// hasImage reports whether the name of an image is that of the server.
+func (s Server) hasImage(image string) bool {
 	name, _, _ := strings.Cut(image, "@")
 	name, _, _ = strings.Cut(path.Base(name), ":")
 	name = imageVariant.ReplaceAllString(name, "")
@@ -57,7 +57,7 @@ func (r *reader) choose(all []candidate) *member {
 	if len(all) == 1 {
 		return all[0].requireCall()
 	}
-	resembles := func(c candidate) bool { return r.server.HasImage(c.Image) || c.hasServerName() }
+	resembles := func(c candidate) bool { return r.server.hasImage(c.Image) || c.hasServerName() }
 	isServer := func(c candidate) bool { return len(c.calls) > 0 && (c.explicit || resembles(c)) }
 	for _, c := range all {
 		if len(c.problems) > 0 && len(c.calls) == 0 && resembles(c) { // it may be a member

@@ -379,7 +379,7 @@ func (m *member) mountHostPath(source Value, target string) {
 	m.private[onHost] = len(m.composeFiles) > 0 && filepath.IsLocal(source.Text)
 }
 
-func (m *member) isImageWord(v Value) bool { return m.server.HasImage(v.Text) }
+func (m *member) isImageWord(v Value) bool { return m.server.hasImage(v.Text) }
 
 // assignOrInherit sets a variable from NAME=VALUE, or from NAME and the environment of a container's host.
 func (m *member) assignOrInherit(env environment, word Value, host environment) {

@@ -85,7 +85,7 @@ func (r *reader) readManifests() *member {
 	}
 	// An operator's own Deployment may come with the resource that describes the server.
 	runsServer := slices.ContainsFunc(candidates, func(c candidate) bool {
-		return c.hasServerName() || r.server.HasImage(c.Image) || c.explicit && len(c.calls) > 0
+		return c.hasServerName() || r.server.hasImage(c.Image) || c.explicit && len(c.calls) > 0
 	})
 	if i := slices.IndexFunc(all, r.isCustomResource); i >= 0 && !runsServer {
 		return r.failure("%s: sunder does not read an operator's custom resource (%s); give the StatefulSet or Pod "+

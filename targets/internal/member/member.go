@@ -1,7 +1,7 @@
 // Package member runs a small protocol as a cluster member, for the targets bully and paxos.
 //
 // The protocol is a [Core], a state machine without I/O, clocks or goroutines. [Network] simulates a cluster of cores.
-// [Serve] runs one as a real process: it exchanges messages over TCP, serves clients over HTTP (package kvhttp), and
+// [serve] runs one as a real process: it exchanges messages over TCP, serves clients over HTTP (package kvhttp), and
 // persists the core's state before it sends anything.
 package member
 
@@ -111,8 +111,8 @@ type Status struct {
 	Hash    string `json:"hash,omitempty"`
 }
 
-// Config configures one member.
-type Config struct {
+// config configures one member.
+type config struct {
 	ID string
 	// Peers maps each member to its address for other members. Client is this member's address for clients.
 	Peers  map[string]string

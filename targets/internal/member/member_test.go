@@ -80,14 +80,14 @@ func TestServe(t *testing.T) {
 	var log strings.Builder
 	for id, next := range map[string]string{"n1": "n2", "n2": "n1"} {
 		clients[id], dirs[id] = freeAddr(t), t.TempDir()
-		c := Config{ID: id, Peers: peers, Client: clients[id], Dir: dirs[id], Tick: time.Millisecond, RequestTimeout: 300 * time.Millisecond}
+		c := config{ID: id, Peers: peers, Client: clients[id], Dir: dirs[id], Tick: time.Millisecond, RequestTimeout: 300 * time.Millisecond}
 		logger := slog.New(slog.DiscardHandler)
 		if id == "n2" {
 			logger = slog.New(slog.NewJSONHandler(&log, nil))
 		}
 		ended := make(chan error, 1)
 		ends[id] = ended
-		wait.Go(func() { ended <- Serve(ctx, c, &echo{id: id, next: next}, logger) })
+		wait.Go(func() { ended <- serve(ctx, c, &echo{id: id, next: next}, logger) })
 	}
 	c := kvhttp.NewClient(clients["n1"])
 	require.Eventually(t, func() bool {
@@ -135,10 +135,10 @@ func TestServe(t *testing.T) {
 }
 
 func TestServeWithInvalidAddresses(t *testing.T) {
-	c := Config{ID: "n1", Peers: map[string]string{"n1": "nowhere"}, Client: "nowhere"}
-	require.Error(t, Serve(t.Context(), c, &echo{}, slog.New(slog.DiscardHandler)))
+	c := config{ID: "n1", Peers: map[string]string{"n1": "nowhere"}, Client: "nowhere"}
+	require.Error(t, serve(t.Context(), c, &echo{}, slog.New(slog.DiscardHandler)))
 	c.Peers["n1"] = "127.0.0.1:0"
-	require.Error(t, Serve(t.Context(), c, &echo{}, slog.New(slog.DiscardHandler)))
+	require.Error(t, serve(t.Context(), c, &echo{}, slog.New(slog.DiscardHandler)))
 	_, err := Remembered(filepath.Join(t.TempDir(), strings.Repeat("x", 300)))
 	require.Error(t, err)
 }

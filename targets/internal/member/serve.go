@@ -33,8 +33,8 @@ func Remembered(dir string) (json.RawMessage, error) {
 	return b, err
 }
 
-// Serve runs a member until ctx is done. It logs to logger, including one line for each term that it leads.
-func Serve(ctx context.Context, c Config, core Core, logger *slog.Logger) error {
+// serve runs a member until ctx is done. It logs to logger, including one line for each term that it leads.
+func serve(ctx context.Context, c config, core Core, logger *slog.Logger) error {
 	own, err := clock.Own()
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func Serve(ctx context.Context, c Config, core Core, logger *slog.Logger) error 
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	m := &running{
-		Config: c, core: core, clock: own, logger: logger, ctx: ctx, fail: cancel, events: make(chan func() Effects),
+		config: c, core: core, clock: own, logger: logger, ctx: ctx, fail: cancel, events: make(chan func() Effects),
 		// Start at the current time, so that a late answer to a previous process matches no request.
 		next: uint64(time.Now().UnixNano()), waiting: map[uint64]chan Answer{}, out: newOutbox(ctx, c),
 	}
@@ -78,7 +78,7 @@ func Serve(ctx context.Context, c Config, core Core, logger *slog.Logger) error 
 
 // running is a live member. Only the goroutine in loop touches the core.
 type running struct {
-	Config
+	config
 	core   Core
 	clock  *clock.Clock // nil means the system clock
 	logger *slog.Logger

@@ -105,14 +105,14 @@ func (*Target) Claim(line []byte) (term uint64, ok bool) { return builtin.Claim(
 
 // Command holds the flags of a member's subcommand.
 type Command struct {
-	config Config
+	config config
 	peers  string
 	seed   uint64
 }
 
 // Options declares the flags of a member.
 func Options(f *flag.FlagSet) *Command {
-	c := &Command{config: Config{Tick: TickTime, RequestTimeout: 2 * time.Second}}
+	c := &Command{config: config{Tick: TickTime, RequestTimeout: 2 * time.Second}}
 	f.StringVar(&c.config.ID, "id", "", "this member: n1, n2, ...")
 	f.StringVar(&c.peers, "peers", "", "all members, as n1=host:port,n2=host:port,...; this one listens on its own")
 	f.StringVar(&c.config.Client, "client", "", "where to listen for clients")
@@ -165,5 +165,5 @@ func (c *Command) Serve(ctx context.Context, begin Begin, out io.Writer) error {
 	if ctx, err = node.Watchdog(ctx); err != nil {
 		return err
 	}
-	return Serve(ctx, config, core, slog.New(slog.NewJSONHandler(out, nil)))
+	return serve(ctx, config, core, slog.New(slog.NewJSONHandler(out, nil)))
 }

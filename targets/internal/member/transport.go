@@ -67,7 +67,7 @@ type outbox struct {
 // outboxRoom is the length of the queue for each member.
 const outboxRoom = 4096
 
-func newOutbox(ctx context.Context, c Config) *outbox {
+func newOutbox(ctx context.Context, c config) *outbox {
 	o := &outbox{ctx: ctx, self: c.ID, queues: map[string]chan json.RawMessage{}, peers: c.Peers}
 	for name := range c.Peers {
 		if name != c.ID {

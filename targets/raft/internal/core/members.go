@@ -98,16 +98,16 @@ func without(ids []ID, gone ID) []ID {
 
 // The errors of [Raft.Change]. A refused change has no effect.
 var (
-	ErrNotLeader = errors.New("this node does not lead, or is handing leadership over")
-	ErrTooEarly  = errors.New("the previous change or the first entry of the leader's term is not committed yet")
-	ErrBehind    = errors.New("the learner has not caught up yet")
+	errNotLeader = errors.New("this node does not lead, or is handing leadership over")
+	errTooEarly  = errors.New("the previous change or the first entry of the leader's term is not committed yet")
+	errBehind    = errors.New("the learner has not caught up yet")
 )
 
 // Change proposes a membership change on the leader. If it returns nil, the change is in the log or was unnecessary,
 // and it is final once the entry at [Status].ChangedAt is committed. The ID of a removed server must never be reused.
 func (r *Raft) Change(c Change) error {
 	if r.role != Leader || r.transferee != None {
-		return ErrNotLeader
+		return errNotLeader
 	}
 	now := r.log.members()
 	next, err := now.with(c)
@@ -117,13 +117,13 @@ func (r *Raft) Change(c Change) error {
 	case len(next.Voters) == len(now.Voters) && len(next.Learners) == len(now.Learners):
 		return nil
 	case r.log.changedAt() > r.log.committed && !r.cfg.Bugs[ChangesOverlap]:
-		return ErrTooEarly
+		return errTooEarly
 	case !r.committedThisTerm() && !r.cfg.Bugs[ChangeBeforeNoop]:
 		// Otherwise two leaders could change the same configuration in different ways, whose majorities need not
 		// overlap (https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E).
-		return ErrTooEarly
+		return errTooEarly
 	case c.Kind == Promote && !r.caughtUp(c.ID):
-		return ErrBehind
+		return errBehind
 	}
 	r.append(Entry{Members: &next})
 	r.commit()

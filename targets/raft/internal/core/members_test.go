@@ -85,7 +85,7 @@ func TestTheMistakeOf2015(t *testing.T) {
 			c.campaign(1) // finds out about the term
 			c.campaign(1)
 			if bug == "" {
-				require.ErrorIs(t, err, ErrTooEarly)
+				require.ErrorIs(t, err, errTooEarly)
 				require.Less(t, committed, c.nodes[2].Status().LastIndex, "of four servers, two have it")
 				return
 			}

@@ -172,7 +172,7 @@ func (n *node) read(ctx context.Context, key string, txn []step) kvserver.Respon
 	var id uint64
 	n.do(func() {
 		var read *readRequest
-		if c, ok := n.cache[key]; n.cfg.Bugs[ReadCache] && ok && txn == nil && time.Since(c.at) < cacheLife {
+		if c, ok := n.cache[key]; n.cfg.Bugs[readCache] && ok && txn == nil && time.Since(c.at) < cacheLife {
 			read = &readRequest{answer: make(chan answer, 1)}
 			read.answer <- answer{outcome: outcome{Done: true, Value: c.value}}
 		} else {
@@ -208,7 +208,7 @@ func (n *node) change(ctx context.Context, c command) kvserver.Response {
 			return // the client has given up
 		}
 		c := c
-		if n.cfg.Bugs[CASComparesEarly] && c.Op == opCAS {
+		if n.cfg.Bugs[casComparesEarly] && c.Op == opCAS {
 			if before := n.store.get(c.Key); before != nil && *before == c.Old {
 				c.Op = opPut
 			}

@@ -46,7 +46,7 @@ func FuzzReplay(f *testing.F) {
 	f.Add(seed)
 	f.Add(seed[:len(seed)-3])
 	f.Fuzz(func(t *testing.T, log []byte) {
-		w := &wal{bugs: core.Bugs{TornRecordAccepted: true}}
+		w := &wal{bugs: core.Bugs{tornRecordAccepted: true}}
 		stored := core.Stored{Snapshot: core.Snapshot{Index: 1}}
 		for r := bytes.NewReader(log); ; {
 			kind, content, err := w.readRecord(r)

@@ -22,58 +22,58 @@ import (
 
 // The planted bugs of the node. Package core has those of the protocol.
 const (
-	// AckBeforeFsync responds while the entry is still in the process's write buffer.
-	AckBeforeFsync core.Bug = "ack-before-fsync"
-	// AckBeforeCommit answers as soon as the leader has the entry in its own log.
-	AckBeforeCommit core.Bug = "ack-before-commit"
-	// CASUnchecked does not compare before it sets.
-	CASUnchecked core.Bug = "cas-unchecked"
-	// ApplyTwice applies a command again when it was proposed again.
-	ApplyTwice core.Bug = "apply-twice"
-	// TermAndVoteApart persists a new term at once, but its vote only with the next record.
-	TermAndVoteApart core.Bug = "term-and-vote-apart"
-	// SkipFsync writes the log but never syncs it.
-	SkipFsync core.Bug = "skip-fsync"
-	// NamesNotSynced does not sync the directory after renaming a compacted log.
-	NamesNotSynced core.Bug = "names-not-synced"
-	// renameNotSynced is like NamesNotSynced for a preallocated log, where real file systems lose the rename.
+	// ackBeforeFsync responds while the entry is still in the process's write buffer.
+	ackBeforeFsync core.Bug = "ack-before-fsync"
+	// ackBeforeCommit answers as soon as the leader has the entry in its own log.
+	ackBeforeCommit core.Bug = "ack-before-commit"
+	// casUnchecked does not compare before it sets.
+	casUnchecked core.Bug = "cas-unchecked"
+	// applyTwice applies a command again when it was proposed again.
+	applyTwice core.Bug = "apply-twice"
+	// termAndVoteApart persists a new term at once, but its vote only with the next record.
+	termAndVoteApart core.Bug = "term-and-vote-apart"
+	// skipFsync writes the log but never syncs it.
+	skipFsync core.Bug = "skip-fsync"
+	// namesNotSynced does not sync the directory after renaming a compacted log.
+	namesNotSynced core.Bug = "names-not-synced"
+	// renameNotSynced is like namesNotSynced for a preallocated log, where real file systems lose the rename.
 	renameNotSynced core.Bug = "rename-not-synced"
-	// FlushLate writes the log to disk twenty times a second.
-	FlushLate core.Bug = "flush-late"
-	// ReplayDropsLast loses the last log entry on restart.
-	ReplayDropsLast core.Bug = "replay-drops-last"
-	// TornRecordAccepted replays records of the log without verifying their checksums.
-	TornRecordAccepted core.Bug = "torn-record-accepted"
-	// ResendAfterReconnect resends the last forwarded command on each new connection, as a new command.
-	ResendAfterReconnect core.Bug = "resend-after-reconnect"
-	// CompactForgetsVote starts a new log file without term and vote.
-	CompactForgetsVote core.Bug = "compact-forgets-vote"
-	// SnapshotBehind stores an older state than the snapshot's index claims.
-	SnapshotBehind core.Bug = "snapshot-behind-its-index"
-	// SnapshotLosesSessions leaves the clients' sessions out of snapshots.
-	SnapshotLosesSessions core.Bug = "snapshot-loses-sessions"
-	// SessionsExpireEarly expires sessions while their commands may still be retried. SessionsExpireByClock expires
+	// flushLate writes the log to disk twenty times a second.
+	flushLate core.Bug = "flush-late"
+	// replayDropsLast loses the last log entry on restart.
+	replayDropsLast core.Bug = "replay-drops-last"
+	// tornRecordAccepted replays records of the log without verifying their checksums.
+	tornRecordAccepted core.Bug = "torn-record-accepted"
+	// resendAfterReconnect resends the last forwarded command on each new connection, as a new command.
+	resendAfterReconnect core.Bug = "resend-after-reconnect"
+	// compactForgetsVote starts a new log file without term and vote.
+	compactForgetsVote core.Bug = "compact-forgets-vote"
+	// snapshotBehind stores an older state than the snapshot's index claims.
+	snapshotBehind core.Bug = "snapshot-behind-its-index"
+	// snapshotLosesSessions leaves the clients' sessions out of snapshots.
+	snapshotLosesSessions core.Bug = "snapshot-loses-sessions"
+	// sessionsExpireEarly expires sessions while their commands may still be retried. sessionsExpireByClock expires
 	// them by each node's local clock.
-	SessionsExpireEarly   core.Bug = "sessions-expire-early"
-	SessionsExpireByClock core.Bug = "sessions-expire-by-clock"
-	// RetryIsNew proposes a retried command as a new one.
-	RetryIsNew core.Bug = "retry-is-new"
-	// AnswerAnySerial answers a pending command with the result of any command in its session.
-	AnswerAnySerial core.Bug = "answer-any-serial"
-	// When a leader steps down, AckOnStepDown reports success for its pending requests, and NoOnStepDown reports
+	sessionsExpireEarly   core.Bug = "sessions-expire-early"
+	sessionsExpireByClock core.Bug = "sessions-expire-by-clock"
+	// retryIsNew proposes a retried command as a new one.
+	retryIsNew core.Bug = "retry-is-new"
+	// answerAnySerial answers a pending command with the result of any command in its session.
+	answerAnySerial core.Bug = "answer-any-serial"
+	// When a leader steps down, ackOnStepDown reports success for its pending requests, and noOnStepDown reports
 	// failure.
-	AckOnStepDown core.Bug = "ack-on-step-down"
-	NoOnStepDown  core.Bug = "no-on-step-down"
-	// AckOnForward answers once a command was forwarded to the leader.
-	AckOnForward core.Bug = "ack-on-forward"
-	// ReadBeforeApply serves a read before its index is applied.
-	ReadBeforeApply core.Bug = "read-before-apply"
-	// DirtyRead serves reads from entries that are not committed.
-	DirtyRead core.Bug = "dirty-read"
-	// CASComparesEarly compares when a request arrives, but writes when it is applied.
-	CASComparesEarly core.Bug = "cas-compares-early"
-	// ReadCache serves recently read keys from a local cache.
-	ReadCache core.Bug = "read-cache"
+	ackOnStepDown core.Bug = "ack-on-step-down"
+	noOnStepDown  core.Bug = "no-on-step-down"
+	// ackOnForward answers once a command was forwarded to the leader.
+	ackOnForward core.Bug = "ack-on-forward"
+	// readBeforeApply serves a read before its index is applied.
+	readBeforeApply core.Bug = "read-before-apply"
+	// dirtyRead serves reads from entries that are not committed.
+	dirtyRead core.Bug = "dirty-read"
+	// casComparesEarly compares when a request arrives, but writes when it is applied.
+	casComparesEarly core.Bug = "cas-compares-early"
+	// readCache serves recently read keys from a local cache.
+	readCache core.Bug = "read-cache"
 )
 
 // Config configures a node.
@@ -156,7 +156,7 @@ type node struct {
 	requests requests
 	asked    []chan<- struct{} // snapshot requests, each closed once the snapshot is up to date
 	polls    []chan<- Status   // status requests, answered once the state is persisted
-	image    []byte            // a stale copy of the state, for the bug SnapshotBehind
+	image    []byte            // a stale copy of the state, for the bug snapshotBehind
 	cache    map[string]cached
 	role     core.Role // as last logged
 	term     uint64
@@ -198,7 +198,7 @@ func Run(ctx context.Context, cfg Config, log *slog.Logger) (err error) {
 		return fmt.Errorf("listen for clients: %w", err)
 	}
 	n.transport = newTransport(cfg.ID, cfg.Peers, n.receive, n.log)
-	n.transport.resends = cfg.Bugs[ResendAfterReconnect]
+	n.transport.resends = cfg.Bugs[resendAfterReconnect]
 	api := &http.Server{Handler: n.handler(), ReadHeaderTimeout: 5 * time.Second}
 	var running sync.WaitGroup
 	running.Go(func() { n.transport.run(ctx, peers) })
@@ -320,7 +320,7 @@ func (n *node) process() error {
 			n.requests.confirmRead(r)
 		}
 		n.requests.serveReads(n.store.Applied, n.found)
-		if n.cfg.Bugs[SnapshotBehind] && n.image == nil && n.store.Applied >= n.snapshot.Index+n.cfg.SnapshotEvery/2 {
+		if n.cfg.Bugs[snapshotBehind] && n.image == nil && n.store.Applied >= n.snapshot.Index+n.cfg.SnapshotEvery/2 {
 			n.image, _ = n.store.snapshot()
 		}
 		heavy := n.raft.LogBytes() > n.cfg.SnapshotBytes && n.store.Applied > n.snapshot.Index
@@ -352,7 +352,7 @@ func (n *node) apply(e core.Entry) {
 		n.store.Applied = e.Index
 		return
 	}
-	out, at := n.store.apply(e.Index, c, n.cfg.Bugs[CASUnchecked])
+	out, at := n.store.apply(e.Index, c, n.cfg.Bugs[casUnchecked])
 	n.requests.answer(c, at, out)
 }
 
@@ -414,7 +414,7 @@ func (n *node) noteRole() {
 	n.log.Info("became "+s.Role.String(), attrs...)
 }
 
-// cached is an entry in the cache of the bug ReadCache.
+// cached is an entry in the cache of the bug readCache.
 type cached struct {
 	value *string
 	at    time.Time
@@ -434,7 +434,7 @@ func (n *node) found(r *readRequest) *string {
 // get returns the value of a key in this node's state.
 func (n *node) get(key string) *string {
 	value := n.store.get(key)
-	if n.cfg.Bugs[DirtyRead] {
+	if n.cfg.Bugs[dirtyRead] {
 		for i := n.store.Applied + 1; i <= n.raft.Status().LastIndex; i++ {
 			var c command
 			if e, ok := n.raft.Entry(i); ok && json.Unmarshal(e.Data, &c) == nil && c.Key == key && c.Op == opPut {
@@ -442,7 +442,7 @@ func (n *node) get(key string) *string {
 			}
 		}
 	}
-	if n.cfg.Bugs[ReadCache] {
+	if n.cfg.Bugs[readCache] {
 		if n.cache == nil {
 			n.cache = map[string]cached{}
 		}

@@ -77,7 +77,7 @@ func (q *requests) addChange(c command) (*change, error) {
 // answer delivers the outcome of a command to its client, if that is waiting at this node.
 func (q *requests) answer(c command, index uint64, out outcome) {
 	p, ok := q.changes[c.Session]
-	if !ok || p.Serial != c.Serial && !q.bugs[AnswerAnySerial] {
+	if !ok || p.Serial != c.Serial && !q.bugs[answerAnySerial] {
 		return
 	}
 	p.answer <- answer{outcome: out, index: index}
@@ -101,28 +101,28 @@ func (q *requests) confirmRead(s core.ReadState) {
 // serveReads answers the reads whose index is applied.
 func (q *requests) serveReads(applied uint64, found func(*readRequest) *string) {
 	for id, r := range q.reads {
-		if r.confirmed && (applied >= r.index || q.bugs[ReadBeforeApply]) {
+		if r.confirmed && (applied >= r.index || q.bugs[readBeforeApply]) {
 			r.answer <- answer{outcome: outcome{Done: true, Value: found(r)}, index: applied}
 			delete(q.reads, id)
 		}
 	}
 }
 
-// leadershipLost implements the bugs AckOnStepDown and NoOnStepDown. A correct node leaves the writes of its term
+// leadershipLost implements the bugs ackOnStepDown and noOnStepDown. A correct node leaves the writes of its term
 // pending, because the next leader decides whether they commit.
 func (q *requests) leadershipLost(term uint64) {
-	if !q.bugs[AckOnStepDown] && !q.bugs[NoOnStepDown] {
+	if !q.bugs[ackOnStepDown] && !q.bugs[noOnStepDown] {
 		return
 	}
 	for session, p := range q.changes {
 		if p.ledIn == term {
-			p.answer <- answer{outcome: outcome{Done: true}, refused: q.bugs[NoOnStepDown]}
+			p.answer <- answer{outcome: outcome{Done: true}, refused: q.bugs[noOnStepDown]}
 			delete(q.changes, session)
 		}
 	}
 }
 
-// renew moves a pending write to a new session, for the bug RetryIsNew.
+// renew moves a pending write to a new session, for the bug retryIsNew.
 func (q *requests) renew(p *change) {
 	delete(q.changes, p.Session)
 	p.Session, p.Serial = q.id(), 1
@@ -130,7 +130,7 @@ func (q *requests) renew(p *change) {
 	q.changes[p.Session] = p
 }
 
-// renewed moves an encoded command to a new session, for the bug ResendAfterReconnect.
+// renewed moves an encoded command to a new session, for the bug resendAfterReconnect.
 func renewed(data []byte) []byte {
 	var c command
 	_ = json.Unmarshal(data, &c) // this node encoded it
@@ -148,13 +148,13 @@ func (q *requests) drop(p *change) {
 
 // submit proposes a write, or forwards it to the current leader.
 func (n *node) submit(p *change) {
-	if n.cfg.Bugs[RetryIsNew] && !p.sent.IsZero() {
+	if n.cfg.Bugs[retryIsNew] && !p.sent.IsZero() {
 		n.requests.renew(p)
 	}
 	index, _, led := n.raft.Propose(p.data)
 	leader := n.raft.Status().Leader
 	switch {
-	case led && n.cfg.Bugs[AckBeforeCommit]:
+	case led && n.cfg.Bugs[ackBeforeCommit]:
 		p.sent = time.Now()
 		n.requests.answer(p.command, index, n.store.guess(p.command))
 	case led:
@@ -163,7 +163,7 @@ func (n *node) submit(p *change) {
 	case leader != core.None:
 		p.sent = time.Now()
 		n.transport.send(leader, frameForward, p.data)
-		if n.cfg.Bugs[AckOnForward] {
+		if n.cfg.Bugs[ackOnForward] {
 			n.requests.answer(p.command, 0, outcome{Done: true})
 		}
 	}

@@ -44,7 +44,7 @@ type session struct {
 	Index   uint64  `json:"index"` // at which it was applied
 	Outcome outcome `json:"outcome"`
 
-	heard time.Time // local time, for the bug SessionsExpireByClock
+	heard time.Time // local time, for the bug sessionsExpireByClock
 }
 
 // sessionLife is the number of log entries after which an idle session expires. Duplicates arrive within a request's
@@ -87,16 +87,16 @@ func (s *store) get(key string) *string {
 func (s *store) apply(index uint64, c command, unchecked bool) (outcome, uint64) {
 	s.Applied = index
 	last := s.Sessions[c.Session]
-	if last != nil && (s.bugs[SessionsExpireEarly] && last.Index+sessionEarly < index ||
-		s.bugs[SessionsExpireByClock] && time.Since(last.heard) > sessionClock) {
+	if last != nil && (s.bugs[sessionsExpireEarly] && last.Index+sessionEarly < index ||
+		s.bugs[sessionsExpireByClock] && time.Since(last.heard) > sessionClock) {
 		last = nil
 	}
-	if last != nil && c.Serial <= last.Serial && !s.bugs[ApplyTwice] {
+	if last != nil && c.Serial <= last.Serial && !s.bugs[applyTwice] {
 		return last.Outcome, last.Index
 	}
 	out := s.change(c, unchecked)
 	now := &session{Serial: c.Serial, Index: index, Outcome: out}
-	if s.bugs[SessionsExpireByClock] {
+	if s.bugs[sessionsExpireByClock] {
 		now.heard = time.Now()
 	}
 	s.Sessions[c.Session] = now
@@ -137,7 +137,7 @@ func (s *store) change(c command, unchecked bool) outcome {
 	return out
 }
 
-// guess predicts a command's outcome from the current state, for the bug AckBeforeCommit.
+// guess predicts a command's outcome from the current state, for the bug ackBeforeCommit.
 func (s *store) guess(c command) outcome {
 	before := s.get(c.Key)
 	if c.Op == opTxn {
@@ -172,7 +172,7 @@ func (s *store) hashOf(key, value string) uint64 {
 
 func (s *store) snapshot() ([]byte, error) {
 	whole := *s
-	if s.bugs[SnapshotLosesSessions] {
+	if s.bugs[snapshotLosesSessions] {
 		whole.Sessions = map[uint64]*session{}
 	}
 	return json.Marshal(&whole)

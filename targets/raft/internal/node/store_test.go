@@ -33,7 +33,7 @@ func TestStoreApplies(t *testing.T) {
 func TestStoreAppliesOnce(t *testing.T) {
 	for _, twice := range []bool{false, true} {
 		s := newStore()
-		s.bugs = core.Bugs{ApplyTwice: twice}
+		s.bugs = core.Bugs{applyTwice: twice}
 		first := command{Op: opPut, Key: "k", Value: "1", Session: 1, Serial: 1}
 		s.apply(1, first, false)
 		s.apply(2, command{Op: opPut, Key: "k", Value: "2", Session: 2, Serial: 1}, false)

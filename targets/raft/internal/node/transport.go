@@ -47,7 +47,7 @@ type peer struct {
 	queue  chan frame
 	queued atomic.Int64 // bytes
 
-	forwarded []byte // the last forwarded command, for the bug ResendAfterReconnect
+	forwarded []byte // the last forwarded command, for the bug resendAfterReconnect
 }
 
 // dequeued records that a frame has left the queue.

@@ -14,7 +14,7 @@ import (
 
 // A command is delivered at most once, also across connections. The planted bug delivers it again, in another session.
 func TestACommandAfterAReconnect(t *testing.T) {
-	for name, resends := range map[string]bool{"correct": false, string(ResendAfterReconnect): true} {
+	for name, resends := range map[string]bool{"correct": false, string(resendAfterReconnect): true} {
 		t.Run(name, func(t *testing.T) {
 			var config net.ListenConfig
 			own, err := config.Listen(t.Context(), "tcp", "127.0.0.1:0")

@@ -48,7 +48,7 @@ const (
 	walName      = "wal"
 	snapshotName = "snapshot"
 	recordHeader = 8
-	// lazyBuffer is the buffer size under AckBeforeFsync, which is more than a run writes.
+	// lazyBuffer is the buffer size under ackBeforeFsync, which is more than a run writes.
 	lazyBuffer = 16 << 20
 )
 
@@ -69,9 +69,9 @@ func openWAL(dir string, bugs core.Bugs) (*wal, core.Stored, error) {
 	if err != nil {
 		return nil, stored, err
 	}
-	w := &wal{dir: dir, file: file, bugs: bugs, lazy: bugs[AckBeforeFsync] || bugs[FlushLate]}
+	w := &wal{dir: dir, file: file, bugs: bugs, lazy: bugs[ackBeforeFsync] || bugs[flushLate]}
 	end, err := w.replay(&stored)
-	if n := len(stored.Entries); bugs[ReplayDropsLast] && n > 0 {
+	if n := len(stored.Entries); bugs[replayDropsLast] && n > 0 {
 		stored.Entries = stored.Entries[:n-1]
 	}
 	w.saved = stored.HardState
@@ -136,7 +136,7 @@ func (w *wal) readRecord(r io.Reader) (kind byte, content []byte, err error) {
 		}
 		return 0, nil, err
 	}
-	if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(header[4:]) && !w.bugs[TornRecordAccepted] {
+	if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(header[4:]) && !w.bugs[tornRecordAccepted] {
 		return 0, nil, errTorn
 	}
 	return body[0], body[1:], nil
@@ -207,7 +207,7 @@ func (w *wal) save(hard *core.HardState, entries []core.Entry) error {
 	if hard == nil && len(entries) == 0 {
 		return nil
 	}
-	if w.bugs[TermAndVoteApart] {
+	if w.bugs[termAndVoteApart] {
 		hard = w.apart(hard)
 	}
 	if hard != nil {
@@ -216,17 +216,17 @@ func (w *wal) save(hard *core.HardState, entries []core.Entry) error {
 	for _, e := range entries {
 		w.writeEntry(e)
 	}
-	if w.lazy && (!w.bugs[FlushLate] || time.Since(w.flushed) < flushInterval) {
+	if w.lazy && (!w.bugs[flushLate] || time.Since(w.flushed) < flushInterval) {
 		return nil
 	}
 	w.flushed = time.Now()
 	return w.sync()
 }
 
-// flushInterval is the interval of the bug FlushLate.
+// flushInterval is the interval of the bug flushLate.
 const flushInterval = 50 * time.Millisecond
 
-// apart implements the bug TermAndVoteApart. It returns the hard state to write now, and defers the vote.
+// apart implements the bug termAndVoteApart. It returns the hard state to write now, and defers the vote.
 func (w *wal) apart(hard *core.HardState) *core.HardState {
 	if w.owed != nil {
 		w.write(recordHardState, w.owed.Term, uint64(w.owed.Vote), nil)
@@ -245,7 +245,7 @@ func (w *wal) apart(hard *core.HardState) *core.HardState {
 }
 
 func (w *wal) sync() error {
-	if err := w.buffer.Flush(); err != nil || w.bugs[SkipFsync] || w.inPlace {
+	if err := w.buffer.Flush(); err != nil || w.bugs[skipFsync] || w.inPlace {
 		return err
 	}
 	return w.file.Sync()
@@ -287,7 +287,7 @@ func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry
 	w.inPlace = false
 	w.buffer = w.newBuffer()
 	w.write(recordBase, s.Index, s.Term, nil)
-	if !w.bugs[CompactForgetsVote] {
+	if !w.bugs[compactForgetsVote] {
 		w.write(recordHardState, hard.Term, uint64(hard.Vote), nil)
 	}
 	for _, e := range entries {
@@ -306,7 +306,7 @@ func (w *wal) compact(s core.Snapshot, hard core.HardState, entries []core.Entry
 	if err := os.Rename(next.Name(), filepath.Join(w.dir, walName)); err != nil {
 		return err
 	}
-	if err := old.Close(); err != nil || w.bugs[NamesNotSynced] || w.bugs[renameNotSynced] {
+	if err := old.Close(); err != nil || w.bugs[namesNotSynced] || w.bugs[renameNotSynced] {
 		return err
 	}
 	return durable.SyncDir(w.dir)

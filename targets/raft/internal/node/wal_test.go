@@ -177,7 +177,7 @@ func TestTornRecordAcceptedReplaysZeros(t *testing.T) {
 	require.NoError(t, err)
 	data[len(data)-1] = 0
 	require.NoError(t, os.WriteFile(filepath.Join(dir, walName), data, 0o644))
-	w, stored, err := openWAL(dir, core.Bugs{TornRecordAccepted: true})
+	w, stored, err := openWAL(dir, core.Bugs{tornRecordAccepted: true})
 	require.NoError(t, err)
 	require.NoError(t, w.close())
 	require.Equal(t, []core.Entry{entry(1, 1, "a\x00")}, stored.Entries)
@@ -187,7 +187,7 @@ func TestTornRecordAcceptedReplaysZeros(t *testing.T) {
 // The planted bug keeps everything in the process: a crash loses it.
 func TestAckBeforeFsyncLosesWhatItSaved(t *testing.T) {
 	dir := t.TempDir()
-	w, _, err := openWAL(dir, core.Bugs{AckBeforeFsync: true})
+	w, _, err := openWAL(dir, core.Bugs{ackBeforeFsync: true})
 	require.NoError(t, err)
 	require.NoError(t, w.save(nil, []core.Entry{entry(1, 1, "a")}))
 	require.Empty(t, reopen(t, dir).Entries)
