@@ -57,7 +57,7 @@ func damageFiles(ctx context.Context, in *fault.Injection, nodes []string, s dam
 
 type damageSettings struct {
 	How node.Damage `json:"how"`
-	// Seed seeds the choice of the file and of the position in it.
+	// Seed chooses the file and the position in it.
 	Seed uint64 `json:"draw"`
 }
 

@@ -37,8 +37,7 @@ import (
 // A Family is one kind of fault, such as "partition", with its variants.
 type Family struct {
 	About string
-	// Variants are the variants, written after ':', and Selectors are the target selectors, written after '@'. Each is nil
-	// if there is no choice.
+	// Variants are written after ':', and target Selectors after '@'. Each is nil if there is no choice.
 	Variants, Selectors []string
 	// Detail validates an argument that follows the variant after a second ':', such as the name of a failpoint. It is
 	// nil if the family takes none. New receives "variant:argument" as its shape.

@@ -16,7 +16,7 @@ type Failover struct {
 	// Fault is a family of faults, such as "kill", or empty for all faults together. Faults counts the confirmed ones.
 	Fault  string `json:"fault,omitempty"`
 	Faults int    `json:"faults"`
-	// newLeader is the failover time. It covers each [FailoverSample] that is not a handover.
+	// NewLeader is the failover time. It covers each [FailoverSample] that is not a handover.
 	NewLeader Distribution `json:"new_leader"`
 	// Unfinished counts the samples that are lower bounds. If the leader returned, a sample counts only if it exceeds
 	// the median of the elections: a short fault says nothing, but leaving out a long one would hide a slow failover.

@@ -33,7 +33,7 @@ type Availability struct {
 	Longest time.Duration `json:"longest_ns"`
 	From    time.Duration `json:"longest_from_ns"`
 	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
-	// first success of a call that began after it. newLeader is the time from a fault taking effect until a
+	// first success of a call that began after it. NewLeader is the time from a fault taking effect until a
 	// node claims a new term. It counts only claims before the heal; see [Failover] for the failover time.
 	AfterFault Distribution `json:"after_fault"`
 	AfterHeal  Distribution `json:"after_heal"`

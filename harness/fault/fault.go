@@ -11,7 +11,7 @@ import (
 
 // Fault is a fault with its nodes and links chosen. It is plain data, so it can be stored in a [Schedule] and repeated.
 type Fault struct {
-	// Family, Variant (the variant) and Selector (the target selector) say how the fault was chosen: "partition",
+	// Family, Variant and Selector say how the fault was chosen: "partition",
 	// "halves", "leader". They only describe the fault; Deeds defines what is done.
 	Family   string `json:"family"`
 	Variant  string `json:"shape,omitempty"`

@@ -27,7 +27,7 @@ type View struct {
 	// Elapsed is how long the load has lasted, and Left is the time left for faults. Elapsed, Left, Timing,
 	// Speed, LogKept, Functions, Lease and Events are set for a [Director], but not for a [Nemesis].
 	Elapsed, Left time.Duration
-	// Active are the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
+	// Active has the active faults of this fault stream, the oldest first. Some of them may be healed as soon as the
 	// next one is in effect.
 	Active []Active
 	// Out are the nodes that are being replaced, and may not be members.

@@ -20,7 +20,7 @@ type Fault struct {
 	Confirmed bool
 	// Err says why the fault is unconfirmed, or why its heal failed.
 	Err string
-	// Impact is the fault's impact.
+	// Impact has the nodes and links that the fault impairs.
 	Impact Impact
 }
 

@@ -72,7 +72,7 @@ type rate struct {
 	all, change, base sample
 	// tooFrequent says that a run with it exceeded a bound, and unpairedExcess that such a run has no twin yet.
 	tooFrequent, unpairedExcess bool
-	// missingEvidence says why some twin could have missed it.
+	// missingEvidence says why some paired run could have missed it.
 	missingEvidence string
 	// worst is the run of the change with the most episodes.
 	worst Attempt

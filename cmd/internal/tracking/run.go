@@ -66,7 +66,7 @@ type Violation struct {
 	KnownBug  string `json:"known_bug,omitempty"` // see [reports.SuiteFinding]
 	// Formerly has its former signatures, which are broader.
 	Formerly []string `json:"formerly,omitempty"`
-	// Conditions is what the run had had when it showed the violation.
+	// Conditions are those of the run when it showed the violation.
 	Conditions *reports.Conditions `json:"had,omitempty"`
 	// Expected says that the test case allows it, so that it is no finding.
 	Expected bool `json:"expected,omitempty"`
@@ -107,7 +107,7 @@ type Example struct {
 	// Settings are its values of the flags that describe the load. Profile has chosen the server's from its seed.
 	Settings map[string]string `json:"settings,omitempty"`
 	Profile  string            `json:"profile,omitempty"`
-	// Conditions is what it had had when it showed the finding. A repeat needs the same. If it is nil, only its history
+	// Conditions are those of the run when it showed the finding. A repeat needs the same. If it is nil, only its history
 	// has that, and Raced says whether it had the race detector.
 	Conditions *reports.Conditions `json:"had,omitempty"`
 	Raced      bool                `json:"raced,omitempty"`

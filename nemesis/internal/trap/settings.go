@@ -28,7 +28,7 @@ const (
 
 // StopSettings are the settings of the actions that stop nodes at a failpoint.
 type StopSettings struct {
-	// Point names a failpoint. If it is empty, the seed Seed chooses failpoints, and Rare prefers the failpoints that the
+	// Point names a failpoint. If it is empty, Seed chooses failpoints, and Rare prefers the failpoints that the
 	// process seldom passes.
 	Point string `json:"point,omitempty"`
 	Seed  uint64 `json:"draw,omitempty"`
@@ -73,7 +73,7 @@ func (s StopSettings) Repeatable() StopSettings {
 
 // FreezeSettings are the settings of [FreezeAction].
 type FreezeSettings struct {
-	// Goroutines is how many to hold in each node, and Seed is the seed that chooses their failpoints.
+	// Goroutines is how many to hold in each node, and Seed chooses their failpoints.
 	Goroutines int    `json:"goroutines"`
 	Seed       uint64 `json:"draw,omitempty"`
 	// During names an operation that other faults are about to cause. The freeze is then an attempt to catch in it.
@@ -130,7 +130,7 @@ func (s FreezeSettings) insideLists(point string) bool {
 
 // StallSettings are the settings of [StallAction].
 type StallSettings struct {
-	// Block names the block. Without it, the seed Seed chooses many, each with a chance of Density divided by the mean
+	// Block names the block. Without it, Seed chooses many, each with a chance of Density divided by the mean
 	// number of times that a process passes it.
 	Block   string  `json:"block,omitempty"`
 	Seed    uint64  `json:"draw,omitempty"`
