@@ -7,8 +7,12 @@
 // To add a checker, implement [checking.Checker], and put a [checking.Entry] into the registry. A run uses it if its
 // workload or target names it. The built-in ones are in one package for each subject:
 //
-//	consistency   stores, and aggregates such as sets and counters
-//	coordination  leaders, locks and leases
-//	raftrules     Raft's rules, on the wire and on disk
-//	liveness      recovery, thresholds, and whether a run tested enough
+//	consistency   stores: linear, sequential, eventual, session, cycles, kv,
+//	              watch, tree, wakeup, restore, set, counter, bank
+//	coordination  leaders and locks: leader, mutex, fencing, lease
+//	raftrules     Raft's rules: wire, stored, state, monotonic
+//	liveness      recovery, and enough testing: log, recovery, upgrade, progress, stats
+//
+// Package [precondition] names the evidence that a known bug can require, [serial] finds dependency cycles among
+// transactions, and [ddmin] minimizes a counterexample.
 package checkers

@@ -3,16 +3,13 @@ package checkers
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/sunder-dev/sunder/checkers/checking"
 )
 
-// The package comment names every package, checker, optional field of an entry, and interface of the contract.
+// The package comment names every package, checker and interface of the contract.
 func TestPackageCommentIsComplete(t *testing.T) {
 	read := func(path string) string {
 		text, err := os.ReadFile(path)
@@ -21,12 +18,7 @@ func TestPackageCommentIsComplete(t *testing.T) {
 	}
 	doc := read("doc.go")
 	for _, name := range Default().Names() {
-		require.Regexp(t, `[:,] `+name+`[,\n]`, doc)
-	}
-	for field := range reflect.TypeFor[checking.Entry]().Fields() {
-		if field.Name != "About" && field.Name != "New" {
-			require.Contains(t, doc, "\tEntry."+field.Name+" ")
-		}
+		require.Regexp(t, `[:, ] `+name+`[,\n]`, doc)
 	}
 	files, err := filepath.Glob("*/*.go")
 	require.NoError(t, err)

@@ -1,6 +1,6 @@
 // Package harness runs one test: it launches a cluster, lets clients call it while a nemesis injects faults, and
 // records a history. It does not judge that history. From Go, start with the root package, sunder, which fills in a
-// [Test], calls [Run], and checks the result.
+// [Test], calls [Run], and checks the result. A [LiveChecker] can judge the history while it grows.
 //
 // Each of these packages says what an implementation must do:
 //

@@ -17,7 +17,7 @@ func TestBugListIsComplete(t *testing.T) {
 	for _, b := range Bugs() {
 		listed = append(listed, b.Name)
 	}
-	require.ElementsMatch(t, switches(t, "core", "node"), listed)
+	require.ElementsMatch(t, switches(t, "internal/core", "internal/node"), listed)
 }
 
 // switches returns the bugs that the code of some packages has switches for.
