@@ -53,8 +53,6 @@ type Replay struct {
 	Indeterminate, Worlds int
 	// Broken are the guarantees that watches violated, the most severe first. [Replay.Watches] sets it.
 	Broken []Guarantee
-	// FirstBreak has the first violation of each of them.
-	FirstBreak map[Guarantee]*Finding
 	// Breaks has the first violation of each variant, in the order of Broken.
 	Breaks []*Finding
 	// Early is the first watch that got a progress notification for a revision before its start (etcd-io/etcd#20221).

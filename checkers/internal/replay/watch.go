@@ -57,7 +57,7 @@ func (r *Replay) Watches() (found *Finding, broken Guarantee, events int) {
 		return cmp.Compare(slices.Index(guarantees, a.Guarantee), slices.Index(guarantees, b.Guarantee))
 	})
 	r.ExcusedWatches = r.conditions.excuses.Take()
-	r.FirstBreak, r.Breaks = first, findings{}.with(breaks...)
+	r.Breaks = findings{}.with(breaks...)
 	r.Broken = slices.DeleteFunc(slices.Clone(guarantees), func(g Guarantee) bool { return first[g] == nil })
 	if len(r.Broken) == 0 {
 		return nil, "", events

@@ -31,7 +31,7 @@ var _ interface {
 	node.Process
 	node.ProgramReporter
 	node.Unplugger
-	LocalMonotonic(reading int64) int64 // for the times at which holders lose their locks
+	node.RemoteClock // for the times at which holders lose their locks
 } = (*dockerNode)(nil)
 
 // Launch implements [node.Fleet].

@@ -1,5 +1,5 @@
 // Package trap holds goroutines of the servers under test. It has the fault actions that do so, their settings, and the
-// [Chooser] that decides where they act. Package nemesis gives them their released names.
+// [Chooser] that decides where they act. Package nemesis offers them as families.
 //
 // # Terms
 //
