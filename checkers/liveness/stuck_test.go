@@ -390,6 +390,16 @@ func TestUnfinishedWorkDuringASnapshot(t *testing.T) {
 	installs := func(second int, node string) history.Event {
 		return logged(second, node, history.StepInstalledSnapshot)
 	}
+	sendsTo := func(second int, receiver string) history.Event {
+		return note(second, history.FStep, "n1", history.Step{What: history.StepSendsSnapshot, For: receiver})
+	}
+	alias := func(node, id string) history.Event { return note(1, history.FAlias, node, history.Alias{Alias: id}) }
+	wins := func(second int, source string) history.Event {
+		return note(second, history.FClaim, "n1", history.Claim{Term: 9, Source: source})
+	}
+	kill := func(node string) []history.Event {
+		return checktest.FaultEvents(1, 3*time.Second, 5*time.Second, history.Impact{Down: []string{node}, Killed: []string{node}})
+	}
 	behind := history.Unfinished{Work: history.CatchUpWork, Leader: "n1", Node: "n2", For: 10 * time.Second}
 	expiry := history.Unfinished{Work: history.ExpiryWork, Leader: "n1", For: 10 * time.Second}
 
@@ -399,16 +409,26 @@ func TestUnfinishedWorkDuringASnapshot(t *testing.T) {
 		steps      []history.Event
 		verdict    checking.Verdict
 	}{
-		"sent before the wait":      {behind, 1, []history.Event{sends(20, "n1")}, checking.Unknown},
-		"sent during the wait":      {behind, 1, []history.Event{sends(25, "n1")}, checking.Unknown},
-		"installed during it":       {behind, 1, []history.Event{sends(20, "n1"), installs(31, "n2")}, checking.Unknown},
-		"installed by another":      {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n3")}, checking.Unknown},
-		"installed before it":       {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n2")}, checking.Invalid},
-		"sent without a line":       {behind, 1, []history.Event{installs(21, "n3")}, checking.Unknown},
-		"sent after it":             {behind, 1, []history.Event{sends(33, "n1")}, checking.Invalid},
-		"sent by a former leader":   {behind, 1, []history.Event{sends(20, "n3")}, checking.Invalid},
-		"the leader has CPU time":   {behind, 0, []history.Event{sends(25, "n1")}, checking.Invalid},
-		"a lease needs no transfer": {expiry, 1, []history.Event{sends(25, "n1")}, checking.Invalid},
+		"sent before the wait":       {behind, 1, []history.Event{sends(20, "n1")}, checking.Unknown},
+		"sent during the wait":       {behind, 1, []history.Event{sends(25, "n1")}, checking.Unknown},
+		"installed during it":        {behind, 1, []history.Event{sends(20, "n1"), installs(31, "n2")}, checking.Unknown},
+		"installed by another":       {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n3")}, checking.Unknown},
+		"installed before it":        {behind, 1, []history.Event{sends(20, "n1"), installs(21, "n2")}, checking.Invalid},
+		"sent to it":                 {behind, 1, []history.Event{sendsTo(25, "n2")}, checking.Unknown},
+		"sent to another":            {behind, 1, []history.Event{sendsTo(25, "n3")}, checking.Invalid},
+		"sent to its ID":             {behind, 1, []history.Event{alias("n2", "b2"), sendsTo(25, "b2")}, checking.Unknown},
+		"sent to another's ID":       {behind, 1, []history.Event{alias("n3", "b3"), sendsTo(25, "b3")}, checking.Invalid},
+		"sent to an unknown ID":      {behind, 1, []history.Event{alias("n2", "b2"), sendsTo(25, "b9")}, checking.Unknown},
+		"sent in an earlier term":    {behind, 1, []history.Event{sends(10, "n1"), wins(12, "log")}, checking.Invalid},
+		"sent in both terms":         {behind, 1, []history.Event{sends(10, "n1"), wins(12, "log"), sends(13, "n1")}, checking.Unknown},
+		"sent before a poll":         {behind, 1, []history.Event{sends(10, "n1"), wins(12, "status")}, checking.Unknown},
+		"sent to a former process":   {behind, 1, append(kill("n2"), sends(2, "n1")), checking.Invalid},
+		"sent before another's kill": {behind, 1, append(kill("n3"), sends(2, "n1")), checking.Unknown},
+		"sent without a line":        {behind, 1, []history.Event{installs(21, "n3")}, checking.Unknown},
+		"sent after it":              {behind, 1, []history.Event{sends(33, "n1")}, checking.Invalid},
+		"sent by a former leader":    {behind, 1, []history.Event{sends(20, "n3")}, checking.Invalid},
+		"the leader has CPU time":    {behind, 0, []history.Event{sends(25, "n1")}, checking.Invalid},
+		"a lease needs no transfer":  {expiry, 1, []history.Event{sends(25, "n1")}, checking.Invalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			probe := history.Probe{Members: checktest.NodesUnderTest, Elapsed: 12 * time.Second, Unfinished: &tt.work}

@@ -62,27 +62,51 @@ func (j *stallJudge) unfinishedWork(periods []healthyPeriod) (stalls []stall) {
 }
 
 // mayAwaitSnapshot reports whether some work concerns a member for which a snapshot may have been in transit during an
-// interval. Logs do not say to whom a leader sends one, so any snapshot counts until this member has installed one.
-// A server that logs only the installation may be sending one at any time.
-func (j *stallJudge) mayAwaitSnapshot(u history.Unfinished, during interval) (inTransit bool) {
+// interval. A server that logs only the installation may be sending one at any time.
+func (j *stallJudge) mayAwaitSnapshot(u history.Unfinished, during interval) bool {
+	if u.Node == "" {
+		return false
+	}
 	logs := func(step string) bool {
 		isStep := func(t history.Observed[history.Step]) bool { return t.What.What == step }
 		return j.notes.Test != nil && slices.Contains(j.notes.Test.StepKinds, step) ||
 			slices.ContainsFunc(j.notes.LoggedSteps, isStep)
 	}
 	if logs(history.StepInstalledSnapshot) && !logs(history.StepSendsSnapshot) {
-		return u.Node != ""
+		return true
 	}
 
-	for _, t := range j.notes.LoggedSteps {
-		switch {
-		case t.Node == u.Leader && t.What.What == history.StepSendsSnapshot && t.At <= during.to:
-			inTransit = true
-		case t.Node == u.Node && t.What.What == history.StepInstalledSnapshot && t.At <= during.from:
-			inTransit = false
+	return slices.ContainsFunc(j.notes.LoggedSteps, func(sent history.Observed[history.Step]) bool {
+		byLeader := sent.Node == u.Leader && sent.What.What == history.StepSendsSnapshot && sent.At <= during.to
+		return byLeader && j.mayName(sent.What.For, u.Node) && !j.transferEnded(sent, u.Node, during.from)
+	})
+}
+
+// mayName reports whether a name from a log may stand for a node, because it is not known to stand for another.
+func (j *stallJudge) mayName(logged, node string) bool {
+	for _, a := range j.notes.Aliases {
+		if a.What.Alias == logged {
+			return a.Node == node
 		}
 	}
-	return inTransit && u.Node != ""
+	return logged == node || j.notes.Test == nil || !slices.Contains(j.notes.Test.Nodes, logged)
+}
+
+// transferEnded reports whether the transfer of a snapshot was over by some time: the receiver has installed a
+// snapshot, its process has ended, or the sender has won another term. A sender that restarts needs such a term too.
+func (j *stallJudge) transferEnded(sent history.Observed[history.Step], receiver string, by time.Duration) bool {
+	since := func(index int, at time.Duration) bool { return index > sent.Index && at <= by }
+	installed := slices.ContainsFunc(j.notes.LoggedSteps, func(s history.Observed[history.Step]) bool {
+		return s.Node == receiver && s.What.What == history.StepInstalledSnapshot && since(s.Index, s.At)
+	})
+	killed := slices.ContainsFunc(j.notes.Faults, func(f history.Fault) bool {
+		return f.Confirmed && slices.Contains(f.Impact.Killed, receiver) && since(f.Index, f.InForce)
+	})
+	// A poll may notice a term only after the first snapshot of that term.
+	elected := slices.ContainsFunc(j.notes.Claims, func(c history.Observed[history.Claim]) bool {
+		return c.Node == sent.Node && c.What.Source == "log" && since(c.Index, c.At)
+	})
+	return installed || killed || elected
 }
 
 // describeWork begins a sentence that says what did not happen.

@@ -287,7 +287,8 @@ type Step struct {
 	// "saved-snapshot" or "started". It is "bug-triggered" if a planted bug has changed a decision of the node.
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
-	// For is the node that a vote is for; empty if the log line does not say.
+	// For is the node that a vote or a snapshot is for; empty if the log line does not say. The receiver of a snapshot
+	// may be named by its [Alias].
 	For string `json:"for,omitempty"`
 	// CandidateID is the Raft ID of the candidate in a candidacy or a vote, if the log line has it.
 	CandidateID string `json:"candidate_id,omitempty"`

@@ -149,13 +149,14 @@ type Target struct {
 	Flags []string
 
 	deployment
-	users   sync.Map // the [aclUser]s that exist, by number
-	peers   sync.Map // the latest Raft configuration in each server's status, by node name
-	version string
-	env     []string       // the servers' environment, which switches on planted bugs
-	limits  *tuning.Limits // may be nil
-	speed   speed.Factor
-	status  *http.Client
+	users    sync.Map // the [aclUser]s that exist, by number
+	peers    sync.Map // the latest Raft configuration in each server's status, by node name
+	nameByID sync.Map // the node name of each ID that a server was started with
+	version  string
+	env      []string       // the servers' environment, which switches on planted bugs
+	limits   *tuning.Limits // may be nil
+	speed    speed.Factor
+	status   *http.Client
 
 	mu    sync.Mutex
 	names map[string]string // the known node names, by Raft address
@@ -343,9 +344,11 @@ retry_interval = "1s"
 
 // Spec implements [target.Target].
 func (t *Target) Spec(p node.Placement) node.Spec {
+	id := nodeID(p.Node, p.Incarnation)
+	t.nameByID.Store(id, p.Node)
 	command := []string{
 		cmp.Or(p.Program, program), "agent", "-server",
-		"-node=" + p.Node, "-node-id=" + nodeID(p.Node, p.Incarnation), "-disable-host-node-id",
+		"-node=" + p.Node, "-node-id=" + id, "-disable-host-node-id",
 		"-data-dir=" + p.DataDir + "/consul", "-log-json",
 	}
 	if !t.ownFile {

@@ -256,3 +256,14 @@ func TestTarget(t *testing.T) {
 	defer target.Close()
 	targettest.Test(t, targettest.Config{Target: target})
 }
+
+func TestASnapshotNamesItsReceiver(t *testing.T) {
+	target, err := New(DefaultVersion, "", nil)
+	require.NoError(t, err)
+	target.Spec(node.Placement{Node: "n2", Incarnation: 1})
+
+	for id, want := range map[string]string{nodeID("n2", 1): "n2", nodeID("n3", 0): ""} {
+		step, _ := target.ParseStep([]byte(`{"@message":"installing snapshot on","@module":"agent.server.raft","peer":"` + id + `"}`))
+		require.Equal(t, history.Step{What: history.StepSendsSnapshot, For: want}, step)
+	}
+}

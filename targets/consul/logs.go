@@ -51,9 +51,10 @@ func (t *Target) StepKinds() []string { return slices.Sorted(maps.Values(logEven
 // ParseStep implements [target.StepParser]. hashicorp/raft does not log votes.
 func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
 	var decoded struct {
-		Message string `json:"@message"`
-		Module  string `json:"@module"`
-		Term    uint64 `json:"term"`
+		Message string          `json:"@message"`
+		Module  string          `json:"@module"`
+		Term    uint64          `json:"term"`
+		Peer    json.RawMessage `json:"peer"` // an ID, but an object in other messages
 	}
 	if json.Unmarshal(line, &decoded) != nil || !strings.HasSuffix(decoded.Module, ".raft") {
 		return step, false
@@ -64,6 +65,9 @@ func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
 		step.What = history.StepCandidate
 	case decoded.Message == "installing snapshot on": // older releases do not log it, so StepKinds leaves it out
 		step.What = history.StepSendsSnapshot
+		if name, known := t.nameByID.Load(strings.Trim(string(decoded.Peer), `"`)); known {
+			step.For = name.(string)
+		}
 	case step.What == history.StepCandidate && t.preVotes(): // logged before the pre-vote, so the term may never start
 		step = history.Step{What: history.StepPreCandidate}
 	}

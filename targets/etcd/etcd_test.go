@@ -211,7 +211,7 @@ func TestParseStep(t *testing.T) {
 		`{"msg":"8e9e05c52164694d became pre-candidate at term 12"}`:                                                                       {What: history.StepPreCandidate},
 		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`:    {What: history.StepVote, Term: 2, CandidateID: "91bc3c398fb3c146"},
 		`{"msg":"8e9e05c52164694d [logterm: 1, index: 4, vote: 0] cast MsgPreVote for 91bc3c398fb3c146 [logterm: 1, index: 4] at term 2"}`: {},
-		`{"msg":"sending database snapshot","snapshot-index":1001}`:                                                                        {What: history.StepSendsSnapshot},
+		`{"msg":"sending database snapshot","snapshot-index":1001,"remote-peer-id":"91bc3c"}`:                                              {What: history.StepSendsSnapshot, For: "91bc3c"},
 		`{"msg":"8e9e05c52164694d [commit: 1001, lastindex: 1001, lastterm: 3] restored snapshot [index: 1001, term: 3]"}`:                 {What: history.StepInstalledSnapshot, Term: 3, SnapshotIndex: 1001},
 		`{"msg":"saved snapshot to disk","snapshot-index":750}`:                                                                            {What: history.StepSavedSnapshot, SnapshotIndex: 750},
 		`8e9e05c52164694d became candidate at term 12`:                                                                                     {},

@@ -133,6 +133,7 @@ func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
 	var decoded struct {
 		Msg           string
 		SnapshotIndex uint64 `json:"snapshot-index"`
+		Receiver      string `json:"remote-peer-id"`
 	}
 	if json.Unmarshal(line, &decoded) != nil {
 		return step, false
@@ -152,7 +153,9 @@ func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
 			return n
 		}
 		id := one.text.ReplaceAllString(decoded.Msg, "$id") // each pattern matches the whole message
-		return history.Step{What: one.what, Term: number("term"), CandidateID: id, SnapshotIndex: number("index")}, true
+		return history.Step{
+			What: one.what, Term: number("term"), For: decoded.Receiver, CandidateID: id, SnapshotIndex: number("index"),
+		}, true
 	}
 	return step, false
 }

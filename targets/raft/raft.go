@@ -147,6 +147,7 @@ func (t *Target) StepKinds() []string { return slices.Sorted(maps.Values(stepOfM
 func (t *Target) ParseStep(line []byte) (what history.Step, ok bool) {
 	var decoded struct {
 		Msg string
+		To  string // the receiver of a snapshot
 		history.Step
 	}
 	if json.Unmarshal(line, &decoded) != nil {
@@ -154,6 +155,6 @@ func (t *Target) ParseStep(line []byte) (what history.Step, ok bool) {
 	}
 	what = decoded.Step
 	what.What = stepOfMessage[decoded.Msg]
-	what.For, _, _ = strings.Cut(what.For, ".") // without the incarnation
+	what.For, _, _ = strings.Cut(cmp.Or(what.For, decoded.To), ".") // without the incarnation
 	return what, what.What != ""
 }
