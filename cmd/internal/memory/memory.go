@@ -311,6 +311,9 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 		named.Outcomes = slices.Concat(named.Outcomes, m.leftOut(n))
 		n.Status = named.Worst()
 	}
+	if r.FormerDefaults {
+		m.addAliasesOf(r.Rows, n)
+	}
 	m.forgetFailures(n, r.Merged)
 	m.addNight(n, named)
 	m.addFindings(r.Night, m.relocated(r.Rows))

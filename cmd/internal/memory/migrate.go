@@ -34,25 +34,15 @@ func migrate(text []byte) (state, error) {
 
 	s := old.state
 	s.deadLinks = !old.Linked
-	s.Aliases = map[string][]string{}
 	var findings []tracking.FindingV1
 	for _, f := range old.Findings {
 		findings = append(findings, f.FindingV1)
 	}
-	for _, r := range tracking.Migrate(findings) {
+	rows := tracking.Migrate(findings)
+	for _, r := range rows {
 		s.Rows = append(s.Rows, old.withPast(r))
-		for _, source := range r.Sources {
-			s.addAliases(source.Class)
-		}
-		for _, e := range r.Examples() {
-			s.addAliases(e.Class)
-		}
 	}
-	for _, n := range s.Nights {
-		for class := range n.Cases {
-			s.addAliases(class)
-		}
-	}
+	s.addAliasesOf(rows, s.Nights...)
 	return s, nil
 }
 
@@ -83,6 +73,27 @@ func (old stateV1) withPast(r tracking.Row) row {
 	}
 	before, _ := tracking.Migrate(past).Cut(renamed)
 	return row{Row: r, Added: night, Before: before}
+}
+
+// addAliasesOf adds the aliases of all classes in some rows and nights. They are those of a migrated memory, or of a
+// migrated record that the memory receives.
+func (s *state) addAliasesOf(rows tracking.Rows, nights ...night) {
+	if s.Aliases == nil {
+		s.Aliases = map[string][]string{}
+	}
+	for _, r := range rows {
+		for _, source := range r.Sources {
+			s.addAliases(source.Class)
+		}
+		for _, e := range r.Examples() {
+			s.addAliases(e.Class)
+		}
+	}
+	for _, n := range nights {
+		for class := range n.Cases {
+			s.addAliases(class)
+		}
+	}
 }
 
 // addAliases notes the names that a class has if its suite's entry names no workload, no nemesis, or neither. Up to

@@ -163,6 +163,24 @@ func TestAMigratedMemoryKnowsItsTestCases(t *testing.T) {
 	}
 }
 
+// A night of version 1 has the former names too, even if the memory that it is merged into is new.
+func TestAMigratedNightKeepsItsTestCases(t *testing.T) {
+	for _, sample := range stored.Glob(t, "tickets/night") {
+		n, dir := newNightly(t), t.TempDir()
+		require.NoError(t, os.CopyFS(dir, os.DirFS(sample)))
+		r, err := record.Load(t.Context(), record.Machine{}, dir)
+		require.NoError(t, err)
+		m := Open(t.Context(), record.Machine{}, n.path, n.Options)
+		defer m.Close()
+
+		require.NoError(t, m.Keep(dir, r.Result(), true))
+
+		rows := m.Recall(dir, "the next night", map[string][]string{"nightly": {currentClass}}).Rows
+		require.Len(t, rows, 1)
+		require.Equal(t, currentClass, rows[0].Sources[0].Class)
+	}
+}
+
 func TestAliases(t *testing.T) {
 	for class, want := range map[string]string{
 		"raft/auto/register/mix nodes=3":    "raft/auto/(default)/(default) nodes=3",

@@ -174,6 +174,8 @@ func (d *Dir) CheckResume(p Plan) error {
 		return fmt.Errorf("it has the results of %q", j.Name)
 	case j.Shard != p.Shard || j.Shards != p.Shards:
 		return fmt.Errorf("it has shard %d/%d", max(j.Shard, 1), max(j.Shards, 1))
+	case j.FormerDefaults && (!j.sameShard(p) || j.Tested.conflict(p.Tested) != nil):
+		return errors.New("an older sunder began it, with other test cases or servers; resume it with that sunder")
 	case !j.sameShard(p):
 		return errors.New("it has other test cases; give the same file, --seed and --only")
 	}

@@ -27,6 +27,7 @@ func (e *entry) migrate(line []byte) error {
 	switch {
 	case e.Plan != nil:
 		e.Plan.renameCases()
+		e.Plan.FormerDefaults = true
 		e.Plan.AssumedServer = assumedServer(e.Plan.Name)
 	case e.Attempt != nil:
 		// Release e9c5298d named only the example of a repeat. The source that a migration gives it has that ID.
@@ -80,6 +81,7 @@ func (r *Record) importSuite(dir string, s reports.Suite, damaged bool) (err err
 	j.Plan = Plan{
 		Kind: Suite, Name: s.Name, Started: s.Started, Shard: s.Part, Shards: min(s.Parts, maxShards),
 		Tested: s.Tested, Earlier: s.OtherDirs, Imported: true, AssumedServer: assumedServer(s.Name),
+		FormerDefaults: s.Version < reports.SuiteVersion,
 	}
 	isRuns := func(o reports.Outcome) bool { return o.Class == RunsClass }
 	if strings.HasPrefix(s.Name, SearchPrefix) && slices.ContainsFunc(s.Outcomes, isRuns) {

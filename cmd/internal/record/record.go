@@ -106,6 +106,9 @@ type Plan struct {
 	Imported bool `json:"imported,omitempty"`
 	// AssumedServer is the server of the violations whose runs name none. Only a migration sets it.
 	AssumedServer string `json:"assumed_server,omitempty"`
+	// FormerDefaults says that entries without a workload or a nemesis may have had other ones than today, and so other
+	// names. Only a migration sets it, too.
+	FormerDefaults bool `json:"former_defaults,omitempty"`
 }
 
 // An Identity names what a job tests: its plan, its servers and the inputs that affect a verdict. It is nil if that was

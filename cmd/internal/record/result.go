@@ -18,8 +18,8 @@ type Result struct {
 	reports.Suite
 	// Night identifies the set of jobs, and Series names them as a memory does.
 	Night, Series string
-	// Partial and Merged are those of its plans and its record.
-	Partial, Merged bool
+	// Partial, FormerDefaults and Merged are those of its plans and its record.
+	Partial, FormerDefaults, Merged bool
 	// Rows has the findings as a memory keeps them.
 	Rows tracking.Rows
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
@@ -59,6 +59,7 @@ func (r Record) Result() Result {
 			result.Started = j.Started
 		}
 		result.Elapsed = max(result.Elapsed, j.Elapsed) // shards run concurrently
+		result.FormerDefaults = result.FormerDefaults || j.FormerDefaults
 		if !r.Merged {
 			result.Part = j.Shard
 			result.Parts = j.Shards
