@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -49,8 +50,8 @@ func Execute(ctx context.Context, c Catalogue, args []string, stdout, stderr io.
 		}
 	}()
 
-	secret.Find(strings.Join(args, "\n")) // a usage error may quote them
 	a := app{Catalogue: c, args: args}
+	a.findSecrets()
 	root := a.newRoot()
 	if !startedBySunder() {
 		for _, warning := range cmdline.Surprises(root, a.newRoot, args) {
@@ -124,6 +125,16 @@ func verdictError(v checking.Verdict) error {
 type app struct {
 	Catalogue
 	args []string // of the whole command line
+}
+
+// findSecrets registers the secrets on the command line, because a usage error may quote it. A fault such as
+// partition:isolate@leader looks like user:password@host, but is no secret.
+func (a app) findSecrets() {
+	text := strings.Join(a.args, "\n")
+	for family := range a.Nemeses {
+		text = regexp.MustCompile(`(^|[\s=,+'"])`+regexp.QuoteMeta(family)+`:`).ReplaceAllString(text, "${1}"+family+"/")
+	}
+	secret.Find(text)
 }
 
 func (a app) scoreFlags() *score.Flags {

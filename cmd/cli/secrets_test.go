@@ -13,6 +13,7 @@ import (
 
 	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/clitest"
+	"github.com/sunder-dev/sunder/harness/secret"
 )
 
 // talkative is a target file whose server prints all that it was given, with names and without, and exits.
@@ -102,4 +103,19 @@ func TestAPrintedCommandReadsItsSecretFromTheEnvironment(t *testing.T) {
 	_, stdout, stderr := inOwnProcess(t, args...)
 	require.Contains(t, string(storedBytes(t, got)), "--pin=made-up-of-variable")
 	require.NotContains(t, stdout+stderr+textOfFiles(t, args[len(args)-1]), "made-up-of")
+}
+
+func TestAFaultOrAnImageIsNoSecret(t *testing.T) {
+	for kept, args := range map[string][]string{
+		"bridge":   {"run", "--nemesis", "partition:bridge@nobody"},
+		"jittery":  {"run", "--nemesis=kill,pause+delay:jittery@nobody"},
+		"v3.6.999": {"run", "--no-such-flag", "--image", "etcd:v3.6.999@sha256:4f2a"},
+	} {
+		code, _, stderr := typed(t, args...)
+		require.Equal(t, child.Usage, code, stderr)
+		require.Equal(t, kept, secret.Mask(kept))
+	}
+
+	_, _, stderr := typed(t, "run", "--nodes", "admin:hunter77@db")
+	require.Contains(t, stderr, "admin:[secret]@db")
 }

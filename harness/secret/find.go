@@ -23,7 +23,9 @@ func find(text string) (all []span) {
 		}
 	}
 	for _, groups := range userInfo.FindAllStringSubmatchIndex(text, -1) {
-		all = append(all, firstGroup(groups[2:]))
+		if isImage := strings.HasPrefix(text[groups[1]:], "sha256:"); !isImage { // as in etcd:v3.6.16@sha256:4f2a
+			all = append(all, firstGroup(groups[2:]))
+		}
 	}
 
 	slices.SortFunc(all, func(a, b span) int { return a.from - b.from })

@@ -69,7 +69,7 @@ runs:
 
   # Raft, etcd and Consul in containers.
   - target: [raft, etcd, consul]
-    nemesis: [partition, kill, pause, unplug, loss, watch]
+    nemesis: [partition, kill, pause, unplug, loss, random-faults]
     seed: [1, 2]
   - target: [raft, etcd, consul]
     nemesis: random-faults
@@ -87,7 +87,7 @@ runs:
     nemesis: [replace, replace+partition]
     seed: [1, 2]
   - target: "etcd@v3.5.37,v3.6.18"
-    nemesis: [version, watch]
+    nemesis: [version, random-faults]
     seed: [1, 2]
     flags: {disk-faults: true}
   - target: etcd
@@ -100,7 +100,7 @@ runs:
   # Their other workloads.
   - target: [raft, etcd, consul]
     workload: [lock, election]
-    nemesis: [watch, "pause@holder,partition@holder=6s/1s"]
+    nemesis: [random-faults, "pause@holder,partition@holder=6s/1s"]
     seed: [1, 2]
     flags: {disk-faults: true}
   - target: consul
@@ -129,24 +129,24 @@ runs:
   # The other fleets.
   - target: raft
     fleet: local
-    nemesis: [partition, kill, pause, watch, "flaky,rate,delay:jittery"]
+    nemesis: [partition, kill, pause, random-faults, "flaky,rate,delay:jittery"]
   - target: raft
     fleet: local
     nemesis: mix
     flags: {latency: 20ms, nodes: 3, profile: fixed}
   - target: [raft, etcd, consul]
     fleet: netns
-    nemesis: [unplug, watch]
+    nemesis: [unplug, random-faults]
 
   # The other targets.
   - target: zookeeper
     fleet: netns
-    nemesis: [watch, "partition,kill"]
+    nemesis: [random-faults, "partition,kill"]
     seed: [1, 2]
   - target: zookeeper
     fleet: netns
     workload: [lock, election]
-    nemesis: [watch, "pause@holder,partition@holder=6s/1s"]
+    nemesis: [random-faults, "pause@holder,partition@holder=6s/1s"]
     seed: [1, 2]
   - target: zookeeper
     fleet: netns
