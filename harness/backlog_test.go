@@ -36,14 +36,14 @@ func (r replicating) Status(ctx context.Context, n node.Node) (history.Status, e
 	return s, err
 }
 
-// owing is a workload that sees some work unfinished until a time.
-type owing struct {
+// overdueWorkload is a workload that sees some work unfinished until a time.
+type overdueWorkload struct {
 	workload.Workload
 	work  string
 	until time.Time
 }
 
-func (o owing) Overdue(_, _ time.Time) (*history.Unfinished, time.Time) {
+func (o overdueWorkload) Overdue(_, _ time.Time) (*history.Unfinished, time.Time) {
 	if time.Now().After(o.until) {
 		return nil, time.Time{}
 	}
@@ -76,7 +76,7 @@ func TestAProbeAwaitsTheBacklog(t *testing.T) {
 					if tt.work == history.CatchUpWork {
 						fake.lag = tt.lasts
 					} else {
-						test.Workload = owing{test.Workload, tt.work, w.from.Add(tt.lasts)}
+						test.Workload = overdueWorkload{test.Workload, tt.work, w.from.Add(tt.lasts)}
 					}
 					test.Target = fake
 					if tt.election {
@@ -100,14 +100,14 @@ func TestAProbeAwaitsTheBacklog(t *testing.T) {
 	}
 }
 
-// creeping is a fake with a log. Some of its members apply only one entry a second, from the third second on and each
+// slowlyApplying is a fake with a log. Some of its members apply only one entry a second, from the third second on and each
 // for its own time.
-type creeping struct {
+type slowlyApplying struct {
 	replicating
 	lasts map[string]time.Duration
 }
 
-func (c creeping) Status(ctx context.Context, n node.Node) (history.Status, error) {
+func (c slowlyApplying) Status(ctx context.Context, n node.Node) (history.Status, error) {
 	s, err := c.Fake.Status(ctx, n)
 	lasts, creeps := c.lasts[n.Name()]
 	if since := max(0, time.Since(c.from)); creeps {
@@ -135,7 +135,7 @@ func TestASlowMemberIsNotCalledStuck(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				adjust := func(test *harness.Test, w wedging) { test.Target = creeping{replicating{wedging: w}, tt.lasts} }
+				adjust := func(test *harness.Test, w wedging) { test.Target = slowlyApplying{replicating{wedging: w}, tt.lasts} }
 				h, r := runWedging(t, wedging{}, "none", func(o *testOptions) { o.adjust = adjust })
 
 				require.Equal(t, tt.verdict, r.Verdict, r.Why)
@@ -160,7 +160,7 @@ func TestOtherWorkHasItsTimeAfterAMemberCaughtUp(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			adjust := func(test *harness.Test, w wedging) {
 				test.Target = replicating{wedging: w, lag: 9 * s}
-				test.Workload = owing{test.Workload, history.ExpiryWork, time.Now().Add(leaseUntil)}
+				test.Workload = overdueWorkload{test.Workload, history.ExpiryWork, time.Now().Add(leaseUntil)}
 			}
 			_, r := runWedging(t, wedging{}, "none", func(o *testOptions) { o.adjust = adjust })
 			require.Equal(t, want, r.Verdict, r.Why)
@@ -253,7 +253,7 @@ func TestAProbeCompletesAReplacement(t *testing.T) {
 
 // withholding is a fake that gives no new member its vote until some time.
 type withholding struct {
-	creeping
+	slowlyApplying
 	until time.Time
 }
 
@@ -281,7 +281,7 @@ func TestASlowNewMemberIsNotCalledStuck(t *testing.T) {
 					o.timeLimit = 45 * time.Second
 					o.director = inTurn(fault.Move{Start: replace}, fault.Move{Heal: []int{0}}, fault.Move{Probe: node.Names(5)})
 					o.adjust = func(test *harness.Test, w wedging) {
-						test.Target = withholding{creeping{replicating{wedging: w}, tt.creeps}, time.Now().Add(30 * time.Second)}
+						test.Target = withholding{slowlyApplying{replicating{wedging: w}, tt.creeps}, time.Now().Add(30 * time.Second)}
 					}
 				})
 
@@ -313,7 +313,7 @@ func TestANewMemberThatNeverGetsItsVote(t *testing.T) {
 					o.timeLimit = 45 * time.Second
 					o.director = inTurn(fault.Move{Start: replace}, fault.Move{Heal: []int{0}}, fault.Move{Probe: node.Names(5)})
 					o.adjust = func(test *harness.Test, w wedging) {
-						test.Target = withholding{creeping{replicating{wedging: w}, tt.creeps}, time.Now().Add(time.Hour)}
+						test.Target = withholding{slowlyApplying{replicating{wedging: w}, tt.creeps}, time.Now().Add(time.Hour)}
 					}
 				})
 
@@ -352,7 +352,7 @@ func TestThePromotionDelayExtendsAReplacement(t *testing.T) {
 					o.timeLimit = 15 * time.Second
 					o.director = inTurn(tt.moves...)
 					o.adjust = func(test *harness.Test, w wedging) {
-						fake := creeping{replicating{wedging: w}, nil}
+						fake := slowlyApplying{replicating{wedging: w}, nil}
 						test.Target = stabilizing{withholding{fake, time.Now().Add(tt.voteAfter)}}
 					}
 				})
@@ -365,7 +365,7 @@ func TestThePromotionDelayExtendsAReplacement(t *testing.T) {
 }
 
 // clinging is a fake whose leader never hands over.
-type clinging struct{ creeping }
+type clinging struct{ slowlyApplying }
 
 func (clinging) MoveLeaderTo(ctx context.Context, _ node.Node, _ node.Member) error {
 	return refuse(ctx)
@@ -375,14 +375,14 @@ func (c clinging) Status(ctx context.Context, n node.Node) (history.Status, erro
 	if afterProbe := time.Since(c.from) > 14*time.Second; afterProbe {
 		return c.Fake.Status(ctx, n)
 	}
-	return c.creeping.Status(ctx, n)
+	return c.slowlyApplying.Status(ctx, n)
 }
 
 // A search forgives a slow member, but not one that cannot become the leader.
 func TestASlowMemberHidesNoFailedTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		adjust := func(test *harness.Test, w wedging) {
-			test.Target = clinging{creeping{replicating{wedging: w}, map[string]time.Duration{"n3": time.Hour}}}
+			test.Target = clinging{slowlyApplying{replicating{wedging: w}, map[string]time.Duration{"n3": time.Hour}}}
 		}
 		h, r := runWedging(t, wedging{}, "none", func(o *testOptions) { o.adjust = adjust })
 

@@ -224,7 +224,7 @@ func (all Families) director(spec string) (func() fault.Director, error) {
 	case swarmSpec:
 		return func() fault.Director { return scheduler.Swarm(all.catalogue()) }, nil
 	case watchSpec:
-		return func() fault.Director { return scheduler.Watch(all.catalogue()) }, nil
+		return func() fault.Director { return scheduler.RandomFaults(all.catalogue()) }, nil
 	case searchSpec:
 		if _, taken := all[searchSpec]; !taken { // a user's family may be older than the scheduler
 			return func() fault.Director { return scheduler.Search(all.catalogue()) }, nil

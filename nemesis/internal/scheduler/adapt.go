@@ -23,9 +23,9 @@ func (*swarm) busy() bool         { return false }
 func (*swarm) betweenPlays() bool { return true }
 func (*swarm) skip(time.Duration) {}
 
-func (w *watch) busy() bool           { return w.playing != nil }
-func (w *watch) betweenPlays() bool   { return !w.playing.isUnderway() }
-func (w *watch) skip(d time.Duration) { w.played += time.Duration(scenarioShare * float64(d)) }
+func (w *player) busy() bool           { return w.playing != nil }
+func (w *player) betweenPlays() bool   { return !w.playing.isUnderway() }
+func (w *player) skip(d time.Duration) { w.played += time.Duration(scenarioShare * float64(d)) }
 
 // adaptive fits a scheduler to a target whose timeouts are unknown; see [target.Adaptive]. It first measures the
 // failover time, which becomes the scheduler's unit of time, and later interrupts it with long faults. For other

@@ -25,7 +25,7 @@ type electingCluster struct {
 // run plays 28 seconds of faults. It returns when each required fault that led to a failover began, by family,
 // and when the partition of a follower and a replacement did.
 func (c electingCluster) run(t *testing.T, seed uint64) map[string]time.Duration {
-	w := &watch{swarm: newSwarm(builtIn())}
+	w := &player{swarm: newSwarm(builtIn())}
 	r := rand.New(rand.NewPCG(seed, 1))
 	v := ledByN1(3 + int(seed%3))
 	v.Timing = &history.Timing{Election: c.election}
@@ -143,15 +143,15 @@ func TestEverySeedReplacesAMemberOfAService(t *testing.T) {
 }
 
 func TestOnlyDefaultRunsOfAServiceMustReplaceAMember(t *testing.T) {
-	for name, change := range map[string]func(*watch, *fault.View){
-		"a search":          func(w *watch, _ *fault.View) { w.focus = onDefault },
-		"a built-in server": func(_ *watch, v *fault.View) { v.Adapt = false },
-		"two members":       func(_ *watch, v *fault.View) { v.Nodes = v.Nodes[:2] },
-		"no such requests": func(_ *watch, v *fault.View) {
+	for name, change := range map[string]func(*player, *fault.View){
+		"a search":          func(w *player, _ *fault.View) { w.focus = onDefault },
+		"a built-in server": func(_ *player, v *fault.View) { v.Adapt = false },
+		"two members":       func(_ *player, v *fault.View) { v.Nodes = v.Nodes[:2] },
+		"no such requests": func(_ *player, v *fault.View) {
 			v.Can = capability.Missing(v.Can, []capability.Name{capability.ReplaceMember})
 		},
 	} {
-		w := &watch{swarm: newSwarm(builtIn())}
+		w := &player{swarm: newSwarm(builtIn())}
 		v := ledByN1(3)
 		v.Adapt = true
 		require.True(t, w.mustReplace(v))

@@ -59,6 +59,6 @@ func TestASearchOfATargetFileMeasuresItsFailoverFirst(t *testing.T) {
 	v.Active = nil
 	at(9 * time.Second)
 	at(10 * time.Second)
-	require.True(t, slices.ContainsFunc(s.chosen.inner.(*watch).candidates, func(c candidate) bool { return c.is(whole) }))
+	require.True(t, slices.ContainsFunc(s.chosen.inner.(*player).candidates, func(c candidate) bool { return c.is(whole) }))
 	require.Equal(t, 666*time.Millisecond, s.chosen.timing(v).Election.Truncate(time.Millisecond))
 }

@@ -1,6 +1,6 @@
-// Package scheduler decides which faults to inject and when to heal them. [Swarm] is the random scheduler, and [Watch]
-// alternates it with scenarios that time faults to elections and writes. [Search] adds overlaps of operations.
-// The file table.go says how a run divides its time among them.
+// Package scheduler decides which faults to inject and when to heal them. [Swarm] is the random scheduler, and
+// [RandomFaults] alternates it with scenarios that time faults to elections and writes. [Search] adds overlaps of
+// operations. The file table.go says how a run divides its time among them.
 //
 // The random scheduler knows a fault only by the properties that it declares: those of its [Family], and the
 // capabilities and impact of its actions. The one fault that it names is its own background delay. Scenarios name the
@@ -49,9 +49,9 @@ type Hints struct {
 // Swarm returns a random scheduler for one run.
 func Swarm(c Catalogue) fault.Director { return &adaptive{Catalogue: c, inner: newSwarm(c)} }
 
-// Watch returns a scheduler for one run that plays scenarios between the episodes of a [Swarm].
-func Watch(c Catalogue) fault.Director {
-	return &adaptive{Catalogue: c, inner: &watch{swarm: newSwarm(c)}}
+// RandomFaults returns a scheduler for one run that plays scenarios between the episodes of a [Swarm].
+func RandomFaults(c Catalogue) fault.Director {
+	return &adaptive{Catalogue: c, inner: &player{swarm: newSwarm(c)}}
 }
 
 // Search returns a scheduler for one run, whose seed chooses its [focus]. Meanwhile it stalls goroutines in rare code.

@@ -65,7 +65,7 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	focus := rotation[v.Seed%Turns]
 	if focus == onMishaps && hasKnownQuorum(v) {
 		s.keepsLeader = true
-		w := &watch{swarm: newSwarm(s.Catalogue), focus: onMishaps}
+		w := &player{swarm: newSwarm(s.Catalogue), focus: onMishaps}
 		w.selectScenarios(r, v)
 		return w
 	}
@@ -81,7 +81,7 @@ func (s *search) pursue(r *rand.Rand, v fault.View) interruptible {
 	if focus != onRareScenarios || !canFailOver {
 		focus = onDefault
 	}
-	return &watch{swarm: newSwarm(s.Catalogue), focus: focus}
+	return &player{swarm: newSwarm(s.Catalogue), focus: focus}
 }
 
 // giveHeadStart lets a run play its own part of the rare scenarios first. Each turn with that focus has another part,

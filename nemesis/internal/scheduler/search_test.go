@@ -17,7 +17,7 @@ func seedFor(f focus) uint64 { return uint64(slices.Index(rotation[:], f)) }
 // focusOf returns what the scheduler of a run does.
 func focusOf(v fault.View) focus {
 	s := &search{Catalogue: builtIn()}
-	w, ok := s.pursue(rand.New(rand.NewPCG(v.Seed, 1)), v).(*watch)
+	w, ok := s.pursue(rand.New(rand.NewPCG(v.Seed, 1)), v).(*player)
 	if !ok {
 		return onOverlaps
 	}
@@ -67,7 +67,7 @@ func TestARoundOfTurnsPlaysEveryRareScenario(t *testing.T) {
 				}
 				v.Seed = round*Turns + uint64(turn)
 				r := rand.New(rand.NewPCG(v.Seed, 1))
-				w := (&search{Catalogue: builtIn()}).pursue(r, v).(*watch)
+				w := (&search{Catalogue: builtIn()}).pursue(r, v).(*player)
 				for range len(rare)/3 + 2 {
 					w.nextScenario(r, v).spent += time.Hour
 				}

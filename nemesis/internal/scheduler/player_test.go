@@ -14,13 +14,13 @@ import (
 )
 
 func TestWhenAScenarioIsDue(t *testing.T) {
-	for name, prevent := range map[string]func(*watch, *fault.View){
-		"two nodes":            func(_ *watch, v *fault.View) { v.Nodes = v.Nodes[:2] },
-		"amid an episode":      func(w *watch, _ *fault.View) { w.swarm.episode.until = time.Minute },
-		"a follower starves":   func(w *watch, _ *fault.View) { w.swarm.starved[1] = "n2" },
-		"the share is used up": func(w *watch, _ *fault.View) { w.played = 9 * time.Second },
+	for name, prevent := range map[string]func(*player, *fault.View){
+		"two nodes":            func(_ *player, v *fault.View) { v.Nodes = v.Nodes[:2] },
+		"amid an episode":      func(w *player, _ *fault.View) { w.swarm.episode.until = time.Minute },
+		"a follower starves":   func(w *player, _ *fault.View) { w.swarm.starved[1] = "n2" },
+		"the share is used up": func(w *player, _ *fault.View) { w.played = 9 * time.Second },
 	} {
-		w, v := &watch{swarm: newSwarm(builtIn())}, ledByN1(3)
+		w, v := &player{swarm: newSwarm(builtIn())}, ledByN1(3)
 		w.swarm.episode.until, v.Elapsed = 5*time.Second, 10*time.Second
 		require.True(t, w.scenarioIsDue(v))
 		prevent(w, &v)
@@ -29,7 +29,7 @@ func TestWhenAScenarioIsDue(t *testing.T) {
 }
 
 func TestScenariosGetTimeByTheirWeights(t *testing.T) {
-	w, r, v := &watch{swarm: newSwarm(builtIn())}, aRand(), ledByN1(3)
+	w, r, v := &player{swarm: newSwarm(builtIn())}, aRand(), ledByN1(3)
 	for range 2000 {
 		p := w.nextScenario(r, v)
 		p.spent += time.Second
@@ -45,7 +45,7 @@ func TestScenariosGetTimeByTheirWeights(t *testing.T) {
 func TestAnyScenarioMayComeFirst(t *testing.T) {
 	r, first := aRand(), map[int]bool{}
 	for range 500 {
-		w := &watch{swarm: newSwarm(builtIn())}
+		w := &player{swarm: newSwarm(builtIn())}
 		dealt := w.nextScenario(r, ledByN1(3))
 		for i := range w.candidates {
 			if dealt == &w.candidates[i] {
@@ -73,7 +73,7 @@ func TestScenariosWithoutALeader(t *testing.T) {
 			catalogue := builtIn()
 			delete(catalogue.Families, "failpoint")
 			delete(catalogue.Families, "failpoint-power")
-			w, r, v := &watch{swarm: newSwarm(catalogue)}, aRand(), ledByN1(c.nodes)
+			w, r, v := &player{swarm: newSwarm(catalogue)}, aRand(), ledByN1(c.nodes)
 			v.Adapt, v.Leaders, v.Can = true, nil, capability.Missing(v.Can, c.lacks)
 			var ofAll []string // the families of the scenarios' faults on all nodes
 			for id := 0; v.Elapsed < 10*time.Minute; id++ {
@@ -104,7 +104,7 @@ func TestSomeRunsOfASearchPlayOnlyRareScenarios(t *testing.T) {
 	scenarios := func(f focus) int {
 		r := rand.New(rand.NewPCG(1, 1))
 		v.Seed = seedFor(f)
-		w := (&search{Catalogue: builtIn()}).pursue(r, v).(*watch)
+		w := (&search{Catalogue: builtIn()}).pursue(r, v).(*player)
 		w.nextScenario(r, v)
 		return len(w.candidates)
 	}

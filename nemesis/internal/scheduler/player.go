@@ -9,9 +9,9 @@ import (
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
-// A watch plays scenarios between the episodes of a swarm. Scenarios reach the states that are known to be hard, and
+// A player plays scenarios between the episodes of a swarm. Scenarios reach the states that are known to be hard, and
 // the swarm reaches unforeseen ones.
-type watch struct {
+type player struct {
 	swarm      *swarm
 	focus      focus
 	sawLeader  bool
@@ -45,10 +45,10 @@ func candidates(c Catalogue, v fault.View, f focus) (all []candidate) {
 // minNodes is the size of the smallest cluster that tolerates a failed node.
 const minNodes = 3
 
-func (w *watch) inSearch() bool    { return w.focus != defaultRun }
-func (w *watch) hasEpisodes() bool { return w.focus == defaultRun || w.focus == onDefault }
+func (w *player) inSearch() bool    { return w.focus != defaultRun }
+func (w *player) hasEpisodes() bool { return w.focus == defaultRun || w.focus == onDefault }
 
-func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
+func (w *player) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
 	w.required.plan(r, v, w.mustReplace(v), !w.inSearch() && w.swarm.supports(v, "power"))
 	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
@@ -71,12 +71,12 @@ func (w *watch) Next(r *rand.Rand, v fault.View) fault.Move {
 
 // mustReplace reports whether the run must replace a member. A user's service has its own code for that, which random
 // choice reaches in few runs. A search has scenarios for it.
-func (w *watch) mustReplace(v fault.View) bool {
+func (w *player) mustReplace(v fault.View) bool {
 	return v.Adapt && !w.inSearch() && len(v.Nodes) >= minNodes && w.swarm.supports(v, "replace")
 }
 
 // beginPlay starts a required failover or another scenario, if one is due.
-func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
+func (w *player) beginPlay(r *rand.Rand, v fault.View) {
 	var next scenario
 	switch {
 	case w.required.urgent(v), w.required.due(v) && len(w.swarm.starved) == 0:
@@ -107,7 +107,7 @@ func (w *watch) beginPlay(r *rand.Rand, v fault.View) {
 }
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.
-func (w *watch) endPlay(v fault.View) {
+func (w *player) endPlay(v fault.View) {
 	elapsed := v.Elapsed - w.since
 	w.playing = nil
 	if w.candidate == nil {
@@ -120,7 +120,7 @@ func (w *watch) endPlay(v fault.View) {
 }
 
 // scenarioIsDue reports whether an episode is over, and scenarios have had less than their share.
-func (w *watch) scenarioIsDue(v fault.View) bool {
+func (w *player) scenarioIsDue(v fault.View) bool {
 	share := scenarioShare
 	if tapped(v) {
 		share = tappedShare
@@ -132,12 +132,12 @@ func (w *watch) scenarioIsDue(v fault.View) bool {
 
 // leaderless reports whether scenarios must do without a leader: the target has none, or it is an adaptive one that has
 // shown none so far or is too small to replace it.
-func (w *watch) leaderless(v fault.View) bool {
+func (w *player) leaderless(v fault.View) bool {
 	return !slices.Contains(v.Can, capability.Leader) || v.Adapt && (!w.sawLeader || len(v.Nodes) < minNodes)
 }
 
 // playable reports whether a scenario can be played now.
-func (w *watch) playable(c candidate, v fault.View) bool {
+func (w *player) playable(c candidate, v fault.View) bool {
 	if !w.leaderless(v) {
 		return true
 	}
@@ -148,7 +148,7 @@ func (w *watch) playable(c candidate, v fault.View) bool {
 
 // nextScenario returns the scenario with the least time spent relative to its weight, so short scenarios are played
 // more often than long ones. It returns nil if none is playable.
-func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
+func (w *player) nextScenario(r *rand.Rand, v fault.View) *candidate {
 	if w.candidates == nil {
 		w.selectScenarios(r, v)
 	}
@@ -162,7 +162,7 @@ func (w *watch) nextScenario(r *rand.Rand, v fault.View) *candidate {
 }
 
 // selectScenarios chooses the candidates of the run, and the order in which they are first played.
-func (w *watch) selectScenarios(r *rand.Rand, v fault.View) {
+func (w *player) selectScenarios(r *rand.Rand, v fault.View) {
 	c := w.swarm.Catalogue
 	if !w.hasEpisodes() {
 		c = c.withExplicit()
