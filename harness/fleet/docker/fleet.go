@@ -19,10 +19,10 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/digest"
 	"github.com/sunder-dev/sunder/harness/internal/nodeagent"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/internal/packets"
-	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -94,7 +94,7 @@ var _ interface {
 	node.VersionProvider
 	node.DataKeeper
 	node.LimitedFleet
-	wire.Tapper
+	digest.Tapper
 } = (*Fleet)(nil)
 
 // Config configures a docker fleet.

@@ -16,7 +16,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/harnesstest"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/digest"
-	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/node"
 	"github.com/sunder-dev/sunder/harness/target"
 )
@@ -134,7 +133,7 @@ func (s *stubFleet) restartAs(ctx context.Context, n node.Relauncher, spec node.
 }
 
 func (s *stubFleet) startTap(ctx context.Context, names []string) error {
-	fleet, ok := s.fleet.(wire.Tapper)
+	fleet, ok := s.fleet.(digest.Tapper)
 	if !ok || !s.can(capability.LinkTap) {
 		return nil
 	}

@@ -19,10 +19,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fleet/process"
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/internal/digest"
 	"github.com/sunder-dev/sunder/harness/internal/disk"
 	"github.com/sunder-dev/sunder/harness/internal/nodehost"
 	"github.com/sunder-dev/sunder/harness/internal/packets"
-	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/node"
 )
 
@@ -60,7 +60,7 @@ var _ interface {
 	node.Shaper
 	node.VersionProvider
 	node.LimitedFleet
-	wire.Tapper
+	digest.Tapper
 } = (*Fleet)(nil)
 
 // place has the resources of one node, which outlive its processes.

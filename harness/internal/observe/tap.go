@@ -13,7 +13,6 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/digest"
 	"github.com/sunder-dev/sunder/harness/internal/panics"
-	"github.com/sunder-dev/sunder/harness/internal/wire"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -41,7 +40,7 @@ func StartTap(
 	d := digest.New(cluster.Nodes(), origin, t.about.Syncs && !w.NoSync, t)
 	var read func(context.Context)
 	err := w.Validate()
-	if fleet, ok := cluster.Fleet.(wire.Tapper); !ok {
+	if fleet, ok := cluster.Fleet.(digest.Tapper); !ok {
 		err = errors.New("only the fleets netns and docker have a tap")
 	} else if err == nil {
 		read, err = fleet.Tap(w, cluster.Nodes(), d)

@@ -3,13 +3,11 @@
 package wire
 
 import (
-	"context"
 	"errors"
 	"hash/crc32"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/internal/digest"
-	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Message is a decoded message.
@@ -65,11 +63,4 @@ func (u *unanswered[T]) pop() (request T, err error) {
 	}
 	request, *u = (*u)[0], (*u)[1:]
 	return request, nil
-}
-
-// Tapper is a fleet with the capability [capability.LinkTap].
-type Tapper interface {
-	// Tap begins to capture the traffic between the members, after [node.Fleet].Plan and before the first launch. The
-	// function read passes it to d, until ctx ends.
-	Tap(w target.RaftWire, members []string, d *digest.Digest) (read func(ctx context.Context), err error)
 }
