@@ -57,5 +57,5 @@ func TestNewerResultsAreNotReplaced(t *testing.T) {
 
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.Equal(t, newer, string(text))
+	require.Equal(t, newer, string(text)) //nolint:testifylint // byte for byte
 }

@@ -107,8 +107,8 @@ func TestANewerRunAmongOthers(t *testing.T) {
 		handler.ServeHTTP(answer, request)
 		require.Contains(t, answer.Body.String(), "upgrade sunder", path)
 	}
-	require.Equal(t, newerJSON, string(storedBytes(t, "new/results.json")))
-	require.Equal(t, newerHistory, string(storedBytes(t, "new/history.jsonl")))
+	require.Equal(t, newerJSON, string(storedBytes(t, "new/results.json")))     //nolint:testifylint // byte for byte
+	require.Equal(t, newerHistory, string(storedBytes(t, "new/history.jsonl"))) //nolint:testifylint // byte for byte
 }
 
 func TestFilesMayStateTheirVersion(t *testing.T) {
