@@ -12,9 +12,9 @@ import (
 type FleetRequirer interface{ Needs() []capability.Name }
 
 // FaultExcluder is a target whose members must not be exposed to certain faults, because they do not promise to survive
-// them. ExcludedFaults returns the capabilities that these faults need: a target that stores nothing on its disk
+// them. Spare returns the capabilities that these faults need: a target that stores nothing on its disk
 // returns [capability.NodeKill].
-type FaultExcluder interface{ ExcludedFaults() []capability.Name }
+type FaultExcluder interface{ Spare() []capability.Name }
 
 // CapabilitiesOn returns the capabilities that are available if a target runs on a fleet with the given capabilities:
 // those of the fleet and of the target, without those that the target must be spared; see [FaultExcluder].
@@ -34,7 +34,7 @@ func CheckExcluded(who string, needs []capability.Name, name string, t Target) e
 
 func excluded(t Target) []capability.Name {
 	if s, ok := t.(FaultExcluder); ok {
-		return s.ExcludedFaults()
+		return s.Spare()
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 // fragile is a target that must not be killed.
 type fragile struct{ Target }
 
-func (fragile) Can() []capability.Name            { return []capability.Name{capability.KV} }
-func (fragile) ExcludedFaults() []capability.Name { return []capability.Name{capability.NodeKill} }
+func (fragile) Can() []capability.Name   { return []capability.Name{capability.KV} }
+func (fragile) Spare() []capability.Name { return []capability.Name{capability.NodeKill} }
 
 func TestSparedCapabilities(t *testing.T) {
 	require.Equal(t, []capability.Name{capability.LinkCut, capability.KV}, CapabilitiesOn([]capability.Name{capability.LinkCut, capability.NodeKill}, fragile{}))

@@ -291,7 +291,7 @@ func TestWhatAFileNeedsOfTheFleet(t *testing.T) {
 		system, err := New(*d)
 		require.NoError(t, err)
 		require.Equal(t, want, system.(target.FleetRequirer).Needs(), added)
-		require.Equal(t, len(d.Prepare) > 0, len(system.(target.FaultExcluder).ExcludedFaults()) > 0)
+		require.Equal(t, len(d.Prepare) > 0, len(system.(target.FaultExcluder).Spare()) > 0)
 	}
 }
 

@@ -20,7 +20,7 @@ func TestCommandsBeforeEveryStart(t *testing.T) {
 		{`{when: always, program: "false", adds_arguments: true}`, "", "", true},
 	} {
 		system := targetFrom(t, "program: printf\narguments: ['<%s>', a b]\ndriver: {program: sh}\nprepare: ["+c.prepare+"]").(*Target)
-		require.Empty(t, system.ExcludedFaults())
+		require.Empty(t, system.Spare())
 		for restarts, want := range map[bool]string{false: c.first, true: c.again} {
 			place := system.description.placeholder("n1", 3)
 			place.Restarts = restarts

@@ -188,8 +188,8 @@ func (t *Target) Can() []capability.Name {
 	return append(can, t.description.Build.capabilities()...)
 }
 
-// ExcludedFaults implements [target.FaultExcluder].
-func (t *Target) ExcludedFaults() (spared []capability.Name) {
+// Spare implements [target.FaultExcluder].
+func (t *Target) Spare() (spared []capability.Name) {
 	if t.description.Volatile {
 		spared = append(spared, capability.NodeKill)
 	}

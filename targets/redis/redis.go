@@ -161,9 +161,9 @@ func (*Target) Can() []capability.Name {
 	return []capability.Name{capability.KV, capability.CAS, capability.Lock, capability.Lease, capability.Leader}
 }
 
-// ExcludedFaults implements [target.FaultExcluder]. It rules out disk faults, because by default a server syncs only
+// Spare implements [target.FaultExcluder]. It rules out disk faults, because by default a server syncs only
 // once a second.
-func (*Target) ExcludedFaults() []capability.Name {
+func (*Target) Spare() []capability.Name {
 	return []capability.Name{capability.NodeDisk, capability.NodeFileNames}
 }
 

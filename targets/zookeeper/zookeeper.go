@@ -197,9 +197,9 @@ func (*Target) Can() []capability.Name {
 	return []capability.Name{capability.KV, capability.CAS, capability.Await, capability.Lock, capability.Leader}
 }
 
-// ExcludedFaults implements [target.FaultExcluder]. It rules out disk faults: a server does not sync its first
+// Spare implements [target.FaultExcluder]. It rules out disk faults: a server does not sync its first
 // snapshot, so a power failure in its first seconds stops it for good ("No snapshot found, but there are log entries").
-func (*Target) ExcludedFaults() []capability.Name {
+func (*Target) Spare() []capability.Name {
 	return []capability.Name{capability.NodeDisk, capability.NodeFileNames}
 }
 
