@@ -25,7 +25,7 @@ var played = []string{string(core.ChangeBeforeNoop)}
 // The simulation catches each bug in the core through one of the properties that it is declared to break. Only clients
 // can see the bugs outside the core.
 func TestSimulationCatchesCoreBugs(t *testing.T) {
-	inCore := switches(t, "core")
+	inCore := switches(t, "internal/core")
 	for _, b := range Bugs() {
 		if !slices.Contains(inCore, b.Name) {
 			require.Empty(t, b.Breaks, "%s is outside of the core, which is all that is simulated", b.Name)
