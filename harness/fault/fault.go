@@ -11,8 +11,8 @@ import (
 
 // Fault is a fault with its nodes and links chosen. It is plain data, so it can be stored in a [Schedule] and repeated.
 type Fault struct {
-	// Family, Variant and Selector say how the fault was chosen: "partition",
-	// "halves", "leader". They only describe the fault; Deeds defines what is done.
+	// Family, Variant and Selector are the kind of fault, its variant and the target selector with which it was chosen:
+	// "partition", "halves", "leader". They only describe the fault; Deeds defines what is done.
 	Family   string `json:"family"`
 	Variant  string `json:"shape,omitempty"`
 	Selector string `json:"aim,omitempty"`
