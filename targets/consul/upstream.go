@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/libraries"
 )
@@ -42,26 +41,9 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		LastSeen: lastSeen, Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
 	},
 	{
-		Ref: "consul/retried-expiry", About: "a leader retries a failed expiry although the session was renewed",
-		LastSeen: lastSeen, Narrow: true, When: precondition.RetriedExpiry, AtMost: "10+5%",
-		Signatures: []string{"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry"},
-	},
-	{
-		Ref: "consul/deposed-renewal", About: "a deposed leader renews a session, and its successor does not learn of that",
-		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRenewal, AtMost: "10+5%",
-		Signatures: []string{"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover"},
-	},
-	{
 		Ref: "consul/rate-handler-race", About: "a starting server sets a field of its rate limiter without a lock",
 		LastSeen: lastSeen, Narrow: true,
 		Signatures: []string{"log/panic/warning-data-race/rate-handler-allow-and-rate-handler-register"},
-	},
-	{
-		Ref: "consul/late-renewal", About: "a session is renewed although its end has been proposed",
-		LastSeen: lastSeen, Narrow: true, When: precondition.LateRenewal, AtMost: "10+8%",
-		Signatures: []string{
-			"lease/broken-lease/early-expiry-after-late-renewal", "lease/broken-lease/two-leases-after-late-renewal",
-		},
 	},
 	{
 		// It is not narrow: tolerating it would hide every other stale read.
@@ -79,9 +61,4 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		Link:       "docs/project/findings.md#a-server-deadlocks-after-many-changes-of-leader",
 		Signatures: []string{"recovery/no-recovery/member-behind", "recovery/no-recovery/member-hangs"},
 	},
-	{
-		Ref: "consul/leftover-timer", About: "a server that led only briefly keeps a session's timer",
-		Link:     "docs/project/findings.md#consulleftover-timer",
-		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"lease/broken-lease/early-expiry"},
-	},
-})
+}, sessionBugs)

@@ -50,7 +50,7 @@ const lastSeen = "v3.7.5"
 // upstreamBugs are the known bugs of etcd's releases that sunder can observe. A finding is attributed to the first one
 // that has its signature, and whose precondition it meets. docs/project/findings.md has the measurements from which the
 // bounds follow.
-var upstreamBugs = []target.UpstreamBug{
+var upstreamBugs = slices.Concat([]target.UpstreamBug{
 	{
 		Ref: "etcd#13766", About: "a member that crashes under load can skip entries", Since: "v3.5.0",
 		Fixed: []string{"v3.5.3"}, Signatures: []string{"state/diverged-state"},
@@ -78,20 +78,12 @@ var upstreamBugs = []target.UpstreamBug{
 		MinNodes: 2, Signatures: []string{"watch/broken-watch/events-go-back", "watch/broken-watch/event-before-start"},
 	},
 	{
-		Ref: "etcd#15247", About: "a leader whose disk hangs ends leases after it was deposed",
-		Fixed: []string{"v3.4.31", "v3.5.13"}, MinNodes: 2, Signatures: earlyExpiry,
-	},
-	{
 		Ref: "etcd#17529", About: "slow watches lose events to a compaction", Fixed: []string{"v3.4.31", "v3.5.13"},
 		Signatures: []string{"watch/broken-watch/events-lost-to-compaction"},
 	},
 	{
 		Ref: "etcd#17557", About: "a watch without events gets no answer to its requests for progress", Narrow: true,
 		Fixed: []string{"v3.4.31", "v3.5.13"}, Signatures: []string{"watch/broken-watch/progress-not-answered"},
-	},
-	{
-		Ref: "etcd#17642", About: "a lease has centuries left during a change of leader", Narrow: true,
-		Fixed: []string{"v3.4.32", "v3.5.14"}, Signatures: []string{"kv/wrong-answer/remaining-ttl-too-long"},
 	},
 	{
 		Ref: "etcd#18089", About: "watches miss a delete at the compacted revision", Fixed: []string{"v3.4.34", "v3.5.16"},
@@ -109,11 +101,6 @@ var upstreamBugs = []target.UpstreamBug{
 	{
 		Ref: "etcd#17780", About: "the revision decreases after a crash in a compaction",
 		Fixed: []string{"v3.4.32", "v3.5.14"}, Signatures: reusedRevision,
-	},
-	{
-		Ref: "etcd#20615", About: "a lease can be renewed after its revocation",
-		Fixed:      []string{"v3.4.38", "v3.5.23", "v3.6.5"},
-		Signatures: []string{"kv/wrong-answer/wrong-lease-state", "lease/broken-lease/renewed-after-end"},
 	},
 	{
 		Ref: "etcd#20271", About: "a defragmentation can replace the database of a snapshot that is being installed",
@@ -198,11 +185,6 @@ var upstreamBugs = []target.UpstreamBug{
 		Signatures: databaseAhead.signatures(),
 	},
 	{
-		ID: "etcd/reused-lease-id", Ref: unreported, About: "the expiry of a lease can end a new lease with the same ID",
-		LastSeen: lastSeen, Narrow: true, When: precondition.ReusedLeaseID, AtMost: "5+120/h",
-		Signatures: []string{"kv/wrong-answer/early-expiry-of-reused-id"},
-	},
-	{
 		ID: "etcd/older-snapshot", Ref: unreported,
 		About: "a member cannot restart if it saved an older snapshot after a received one",
 		Since: "v3.7.0", LastSeen: lastSeen, When: precondition.OlderSnapshot,
@@ -215,11 +197,6 @@ var upstreamBugs = []target.UpstreamBug{
 		Link:       "docs/project/findings.md#a-member-diverges-or-cannot-start-after-receiving-a-snapshot",
 		Signatures: append([]string{"state/diverged-state", "state/diverged-state/leases"}, databaseBehind...),
 		Trigger:    target.LostName + "*.snap.db", When: precondition.LostSnapshot,
-	},
-	{
-		ID: "etcd/unapplied-grant", Ref: unreported, About: "a leader with a slow disk does not find a new lease",
-		Link: "docs/project/findings.md#a-keep-alive-does-not-find-a-new-lease", LastSeen: lastSeen, MinNodes: 2,
-		Signatures: []string{"kv/wrong-answer/early-expiry", "kv/wrong-answer/wrong-lease-state"},
 	},
 	{
 		ID: "etcd/unanswered-snapshot", Ref: unreported, About: "a follower hangs if its answer to a snapshot is lost",
@@ -237,47 +214,13 @@ var upstreamBugs = []target.UpstreamBug{
 		Link: "docs/project/findings.md#a-store-without-keys-raises-a-false-alarm", LastSeen: lastSeen,
 		Signatures: []string{"log/panic/same-compact-revision-then-hashes-must-match", "log/panic/found-hash-mismatch"},
 	},
-	{
-		ID: "etcd#20615", Ref: "what remains of etcd#20615",
-		About:    "despite the fix, a keep-alive can succeed although its lease expires meanwhile",
-		LastSeen: lastSeen, Narrow: true, When: precondition.ExpiryDuringRenewal, AtMost: "5+3%",
-		Signatures: []string{
-			"lease/broken-lease/early-expiry-during-renewal", "lease/broken-lease/two-leases-during-renewal",
-			"kv/wrong-answer/early-expiry-during-renewal",
-		},
-	},
-	{
-		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a leader whose disk hung can end a lease early",
-		LastSeen: lastSeen, Narrow: true, When: precondition.StalledRevoke, Signatures: earlyExpiry,
-		AtMost: "20+10%", AtMostEpisodes: "1+35%",
-	},
-	{
-		ID: "etcd#15247", Ref: remainsOf15247, About: "despite the fix, a deposed leader can end a lease early",
-		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRevoke, AtMost: "10+20%", Signatures: earlyExpiry,
-	},
-	{
-		ID: "etcd/late-promotion", Ref: remainsOf15247, About: "a follower that has just led can end leases",
-		LastSeen: lastSeen, Narrow: true, When: precondition.LatePromotion, AtMost: "10+40%", Signatures: earlyExpiry,
-	},
-	{
-		ID: "etcd/deposed-renewal", Ref: remainsOf15247,
-		About:    "a deposed leader renews a lease, and its successor does not learn of that",
-		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRenewal, AtMost: "10+5%", Signatures: earlyExpiry,
-	},
-}
+}, leaseBugs)
 
 const (
-	unreported     = "an unreported etcd bug"
-	remainsOf15247 = "what remains of etcd#15247"
+	unreported = "an unreported etcd bug"
 	// rareCrash is the bound of a race that shows at most once in a short run, even in one that aims at it.
 	rareCrash = "3+30/h"
 )
-
-// earlyExpiry are the signatures of a lease that ends early while leadership changes.
-var earlyExpiry = []string{
-	"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover",
-	"kv/wrong-answer/early-expiry-in-handover",
-}
 
 var reusedRevision = []string{"kv/wrong-answer/revision-went-back", "kv/wrong-answer/revision-made-twice"}
 
