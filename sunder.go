@@ -137,7 +137,8 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 		return o, err
 	}
 	o.Verdict = checking.Worst(o.Results)
-	if t, _ := h.Test(); t.Bug != "" && o.Verdict == checking.Invalid && onlyNeverServed(trouble) {
+	counted := checking.Worst(checking.Counted(o.Results))
+	if t, _ := h.Test(); t.Bug != "" && counted == checking.Invalid && onlyNeverServed(trouble) {
 		r.warn("the launch", trouble) // the planted bug can cause that, as with two leaders of the first term
 		trouble, o.Trouble = nil, nil
 	}
@@ -152,7 +153,7 @@ func (r Runner) Judge(ctx context.Context, dir string, trouble error) (Outcome, 
 	}
 
 	err = r.write(run)
-	if o.Verdict == checking.Valid && trouble == nil { // the nodes' data is needed only to investigate a failure
+	if counted == checking.Valid && trouble == nil { // the nodes' data is needed only to investigate a failure
 		r.warn("nodes' data stays", os.RemoveAll(filepath.Join(dir, history.DataDir)))
 	}
 	if file := filepath.Join(dir, reports.HTMLFile); exists(file) {

@@ -19,16 +19,17 @@ type TB interface {
 	Fatalf(format string, args ...any)
 }
 
-// Require runs a test, and fails t with the reason and the report's path unless the verdict is valid. If the test sets
-// no Dir, the run is kept under "runs" in the package's directory. That directory changes with each run, so "go test"
-// does not cache the result.
+// Require runs a test, and fails t with the reason and the report's path unless the verdict is valid. Like a suite, it
+// passes an invalid run whose violations are all known or accepted bugs, and logs them. If the test sets no Dir, the run
+// is kept under "runs" in the package's directory. That directory changes with each run, so "go test" does not cache the
+// result.
 func Require(t TB, test harness.Test) Outcome {
 	t.Helper()
 	chooseSeed(&test)
 	set(&test.About.Command, fmt.Sprintf("go test -run '^%s$' . # with Seed: %d", t.Name(), test.Seed))
 	o, err := Run(t.Context(), test)
 	t.Logf("seed %d", test.Seed)
-	if o.Verdict != checking.Valid && o.Results != nil {
+	if o.Summary.Counted().Verdict != checking.Valid && o.Results != nil {
 		t.Fatalf("%s: %s%s\n%s", o.Verdict, o.Summary.Why, o.Summary.Story.Lines(), o.Report)
 	}
 	if err != nil {

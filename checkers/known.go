@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -9,57 +10,59 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// KnownBugs describes the known bugs that a run found, tolerated, avoided or no longer has, in one sentence each.
-func KnownBugs(h *history.History, results []checking.Result) (sentences []string) {
-	add := func(format string, bug fmt.Stringer, more string) {
-		if s := prose.Printable(fmt.Sprintf(format, bug) + more); !slices.Contains(sentences, s) {
+// KnownBugsOf says which known bugs a finding is, or may be, in one sentence each.
+func KnownBugsOf(h *history.History, f checking.Finding) (sentences []string) {
+	add := func(format string, args ...any) {
+		if s := prose.Printable(fmt.Sprintf(format, args...)); !slices.Contains(sentences, s) {
 			sentences = append(sentences, s)
 		}
 	}
-	t, _ := h.Test()
-	var shown []checking.Finding
-	var right []string
-	for _, r := range results {
-		for _, f := range r.Findings {
-			for _, b := range matching(f, t.KnownBugs) {
-				link := prose.IfSet("; see %s", b.Link)
-				if b.Identifiable() {
-					add("this matches %s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn)+link)
-					continue
-				}
-				add("this has the same symptom as %s, but may have another cause", b,
-					prose.IfSet(": upgrade to %s or later to rule that bug out", b.FixedIn)+link)
-			}
-		}
-		for _, f := range r.Tolerated {
-			add("tolerated %s", f.Known, assumption(f.Known))
-		}
-		shown = slices.Concat(shown, r.Findings, r.Tolerated)
-		right = append(right, r.AnsweredRightly...)
+	switch b := f.Known; {
+	case b == nil:
+		return nil
+	case f.Tolerated && b.Ref == "":
+		add("%s, which you have accepted: %s%s", f.Signature, prose.IfSet("%s, ", b.ID), b.About)
+		return sentences
+	case f.Tolerated:
+		add("%s; upstream %s (%s%s)", b.About, upstreamState(*b), b.Name(), prose.IfSet(", in %s", b.Library))
+		return sentences
+	case f.Excess != "":
+		add("this matches %s, but %s, so another bug may hide behind it", b, f.Excess)
+		return sentences
 	}
 
-	for _, b := range t.KnownBugs {
-		found := slices.ContainsFunc(shown, func(f checking.Finding) bool { return b.Causes(f.Signature) })
+	t, _ := h.Test()
+	for _, b := range matching(f, t.KnownBugs) {
+		link := prose.IfSet("; see %s", b.Link)
 		switch {
-		case b.Avoided != "":
-			add("avoided %s", b, prose.IfSet(", a bug of the library %s", b.Library)+assumption(&b))
-		case b.Ref != "" && !found && slices.ContainsFunc(right, b.Causes):
-			add("%s seems to be fixed: the server answered such requests rightly", b,
-				prose.IfSet("; --known-bugs fail:%s reports its return", b.ID))
+		case b.Settled:
+			add("this is back, although your file of findings has settled it: %s", b.About)
+		case b.Identifiable():
+			add("this matches %s%s%s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn), link)
+		default:
+			add("this has the same symptom as %s, but may have another cause%s%s", b,
+				prose.IfSet(": upgrade to %s or later to rule that bug out", b.FixedIn), link)
 		}
 	}
 	return sentences
 }
 
+func upstreamState(b history.KnownBug) string {
+	switch {
+	case b.FixedIn != "":
+		return "has fixed this bug in " + b.FixedIn
+	case b.AssumedIn != "":
+		return "still has this bug in " + b.AssumedIn
+	}
+	return "has this bug"
+}
+
 // matching returns the known bug of a finding, and the target's others that share its signature. Former signatures are
 // broader, so they count only if that bug was found by one.
 func matching(f checking.Finding, listed []history.KnownBug) []history.KnownBug {
-	if f.Known == nil {
-		return nil
-	}
 	all := []history.KnownBug{*f.Known}
 	for _, b := range listed {
-		candidate := b.Ref != "" && b.Avoided == "" && (b.When == "" || b.When == f.Precondition)
+		candidate := b.Ref != "" && b.Avoided == "" && f.Circumstances.Meets(b.When)
 		formerly := !f.Known.Causes(f.Signature) && slices.ContainsFunc(b.Signatures, f.HasSignature)
 		if candidate && (b.Causes(f.Signature) || formerly) {
 			all = append(all, b)
@@ -68,11 +71,37 @@ func matching(f checking.Finding, listed []history.KnownBug) []history.KnownBug 
 	return all
 }
 
-// assumption returns a clause for a bug that has not been seen in the run's release. The bug may be nil.
-func assumption(b *history.KnownBug) string {
-	if b == nil || b.AssumedIn == "" {
-		return ""
+// Unprovoked describes the bugs that the server is known to have, and whose triggers the run left out. The worst comes
+// first.
+func Unprovoked(h *history.History) (bugs []string) {
+	t, _ := h.Test()
+	worstFirst := func(a, b history.KnownBug) int { return cmp.Compare(len(b.Avoided), len(a.Avoided)) }
+	for _, b := range slices.SortedStableFunc(slices.Values(t.KnownBugs), worstFirst) {
+		text := prose.Printable(fmt.Sprintf("%s (%s)", b.About, b.Name()))
+		if b.Avoided != "" && !slices.Contains(bugs, text) {
+			bugs = append(bugs, text)
+		}
 	}
-	return fmt.Sprintf(", which was last seen in %s%s and may be fixed in %s",
-		prose.IfSet("%s ", b.Library), b.LastSeen, b.AssumedIn)
+	return bugs
+}
+
+// SeemFixed has a sentence for each known bug that did not show, although the run sent the requests that show it.
+func SeemFixed(h *history.History, results []checking.Result) (sentences []string) {
+	var shown []checking.Finding
+	var right []string
+	for _, r := range results {
+		shown = slices.Concat(shown, r.Findings, r.Tolerated)
+		right = append(right, r.AnsweredRightly...)
+	}
+
+	t, _ := h.Test()
+	for _, b := range t.KnownBugs {
+		found := slices.ContainsFunc(shown, func(f checking.Finding) bool { return b.Causes(f.Signature) })
+		if b.Ref != "" && b.Avoided == "" && !found && slices.ContainsFunc(right, b.Causes) {
+			sentences = append(sentences, prose.Printable(fmt.Sprintf(
+				"%s seems to be fixed: the server answered such requests rightly%s", b,
+				prose.IfSet("; --known-bugs fail:%s reports its return", b.ID))))
+		}
+	}
+	return sentences
 }

@@ -216,7 +216,7 @@ func (l *liveStream) judge(o checking.Options) (findings []history.Finding) {
 		if h == nil {
 			continue
 		}
-		r := o.Judge(context.Background(), c.name, c.checker, h)
+		r := o.Judge(context.Background(), c.name, c.checker, h).Counted()
 		durations[c.entry.Live] += r.Elapsed
 		c.found = r.Verdict == checking.Invalid
 		if c.found {

@@ -12,7 +12,7 @@ import (
 // Missed reports whether the only thing wrong with a run is that its planted bug was not found.
 func Missed(results []checking.Result) bool {
 	missed := false
-	for _, r := range results {
+	for _, r := range checking.Counted(results) {
 		switch {
 		case r.Checker == plantedResult && r.Verdict == checking.Unknown:
 			missed = true
@@ -33,7 +33,7 @@ func judgePlantedBug(t history.Test, results []checking.Result) checking.Result 
 	}
 
 	var unrelated []string
-	for _, r := range results {
+	for _, r := range checking.Counted(results) {
 		if r.Unrelated(t) {
 			unrelated = append(unrelated, r.Checker)
 		} else if r.Verdict == checking.Invalid {

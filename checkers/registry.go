@@ -136,8 +136,7 @@ func partsFor(checker string, h *history.History, views []*history.History) (par
 func unconfirmed(findings []history.Finding, results []checking.Result) (checking.Result, bool) {
 	for _, f := range findings {
 		own := slices.DeleteFunc(slices.Clone(results), func(r checking.Result) bool { return r.Checker != f.Checker })
-		if checking.Worst(own) == checking.Valid &&
-			!slices.ContainsFunc(own, func(r checking.Result) bool { return len(r.Tolerated) > 0 }) {
+		if checking.Worst(own) == checking.Valid {
 			return checking.Result{Checker: liveResult, Verdict: checking.Unknown, Reason: checking.InternalError,
 				Subject: checking.Thoroughness,
 				Why: fmt.Sprintf("during the run, %s found a violation (%s), but "+

@@ -103,9 +103,8 @@ func (s Summary) gapsOfChecker(signature string) (gaps []checking.Result) {
 		return nil
 	}
 
-	// A planted bug that was missed, or a known one that was frequent, says nothing about other checkers.
-	harmless := s.Missed || s.Reason == checking.TooFrequent
-	if s.Verdict == checking.Unknown && !harmless {
+	// A planted bug that was missed says nothing about other checkers.
+	if s = s.Counted(); s.Verdict == checking.Unknown && !s.Missed {
 		gaps = append(gaps, checking.Unknownf("the verdict is unknown (%s)", s.Why).Because(s.Reason))
 	}
 	if likely := Expectation(lacks+":"+signature).firstNamed(s, s.Unproved); likely != "" {

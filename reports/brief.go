@@ -17,10 +17,10 @@ import (
 type Line struct{ Label, Text string }
 
 // Brief returns four lines: what was broken, whether acknowledged writes survived, the longest outage, and whose
-// settings were used. It is nil unless sunder recorded the run and it is valid.
+// settings were used. It is nil unless sunder recorded the run, and it is valid apart from known bugs.
 func (r Run) Brief() []Line {
 	t, recorded := r.History.Test()
-	if !recorded || checking.Worst(r.Results) != checking.Valid {
+	if !recorded || checking.Worst(checking.Counted(r.Results)) != checking.Valid {
 		return nil
 	}
 	return []Line{
@@ -85,8 +85,8 @@ func countFaults(faults []history.Fault, maintenance bool) (total int, list stri
 	return total, list
 }
 
-// keepWrites are the anomalies that lose no write, if their checker has gone on to verify everything else, as it has in
-// a valid run. The final reads then had every write.
+// keepWrites are the anomalies that lose no write, if their checker has gone on to verify everything else.
+// The final reads then had every write.
 var keepWrites = []string{
 	checking.WrongAnswer, checking.IndexRegression, checking.StaleRead, checking.StaleElement, checking.StaleCount,
 	checking.PhantomCount, checking.NegativeBalance,
@@ -100,8 +100,8 @@ func (r Run) briefWrites() string {
 			continue
 		}
 		for _, f := range result.Tolerated {
-			if !slices.Contains(keepWrites, f.Anomaly.Name) {
-				return "may have been lost: the finding " + f.Signature + " was tolerated"
+			if !slices.Contains(keepWrites, f.Anomaly.Name) || result.Partial != "" {
+				return "may have been lost: the run has the finding " + f.Signature
 			}
 		}
 		exceptions = exceptions || len(result.Tolerated) > 0 || result.Tally != nil && len(result.Tally.Excused) > 0
@@ -117,7 +117,7 @@ func (r Run) briefWrites() string {
 	}
 	text := "reads found no acknowledged write lost"
 	if exceptions {
-		text += ", apart from excused cases"
+		text += ", apart from known bugs and excused cases"
 	}
 	if !mayHaveCrashed(r.History.Notes()) {
 		return text + ", but no node crashed, so durability was not tested"

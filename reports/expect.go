@@ -111,10 +111,13 @@ func (e Expectation) unnamed(candidates []string) []string {
 // Judge compares a run with the expectation. trouble is the error that ended the run early, if any. The reason is set
 // if the status is Unknown or NotRun, and for a planted bug that was missed.
 //
+// Known and accepted bugs have no say, except after "lacks:".
 // A violation that the expectation forbids fails the run, however it ended. A run in which a server exited does not
 // pass, unless it found the bug that was planted in that server. Nor does a run that an error ended, unless it
 // found its planted bug during the launch. A run that was cut short counts as not run.
 func (e Expectation) Judge(s Summary, trouble string) (status Status, reason checking.Reason, why string) {
+	whole := s.Why
+	s = s.Counted()
 	mustFind := e.Violation() // without an expectation, a miss is only unknown
 	if e == "" && s.Bug != "" {
 		e = ExpectInvalid
@@ -156,7 +159,7 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 			}
 		}
 	}
-	return Passed, "", s.Why
+	return Passed, "", whole
 }
 
 // match returns the first signature of a run that the expectation names, or "". For "lacks:", tolerated ones count if
@@ -206,7 +209,7 @@ func (e Expectation) Unmet(s Summary) string {
 	if status == Passed {
 		return ""
 	}
-	return cmp.Or(e.mismatch(s), why, string(status))
+	return cmp.Or(e.mismatch(s.Counted()), why, string(status))
 }
 
 // mismatch returns how the verdict and the findings of a run differ from the expectation, or "".

@@ -29,7 +29,7 @@ func (r Run) gapsOfChecks() (gaps []string) {
 	if operations := r.neverSucceeded(); operations != nil {
 		gaps = append(gaps, "these operations never succeeded: "+strings.Join(operations, ", "))
 	}
-	for _, result := range r.Results {
+	for _, result := range checking.Counted(r.Results) {
 		if result.Unchecked {
 			gaps = append(gaps, result.Name()+": "+result.Why)
 		} else if result.Verdict == checking.Valid {

@@ -1,63 +1,83 @@
 package reports
 
 import (
-	"fmt"
+	"maps"
 	"slices"
-	"strings"
 
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
+	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
-// KnownBugs returns one line for each known bug that the run found, tolerated or avoided. The label describes the bug,
-// and the text counts the findings that were tolerated because of it.
-func (r Run) KnownBugs() (lines []Line) {
-	type kind struct {
-		signature string
-		unproved  bool
-	}
-	kinds := map[string][]kind{} // by bug
-	counts := map[string]map[kind]int{}
+// The labels of the lines about known bugs.
+const (
+	KnownBugLabel   = "known bug"
+	UnprovokedLabel = "not provoked"
+)
+
+// toleratedBugs counts the findings that fail no job, by the sentence that names their bug.
+func (r Run) toleratedBugs() map[string]int {
+	times := map[string]int{}
 	for _, result := range r.Results {
 		for _, f := range result.Tolerated {
-			bug := checkers.KnownBugs(r.History, []checking.Result{{Tolerated: []checking.Finding{f}}})[0]
-			k := kind{f.Signature, f.Unproved}
-			if counts[bug] == nil {
-				counts[bug] = map[kind]int{}
+			for _, bug := range checkers.KnownBugsOf(r.History, f) {
+				if f.Unproved {
+					bug = "probably, but without proof: " + bug
+				}
+				times[bug] += 1 + f.Repeats
 			}
-			if counts[bug][k] == 0 {
-				kinds[bug] = append(kinds[bug], k)
-			}
-			counts[bug][k] += 1 + f.Repeats
 		}
 	}
+	return times
+}
 
-	for _, bug := range checkers.KnownBugs(r.History, r.Results) {
-		var findings []string
-		for _, k := range kinds[bug] {
-			text := k.signature + " (once)"
-			if n := counts[bug][k]; n > 1 {
-				text = fmt.Sprintf("%s (%d times)", k.signature, n)
-			}
-			if k.unproved {
-				text += " (not proved)"
-			}
-			findings = append(findings, text)
-		}
-		lines = append(lines, Line{bug, strings.Join(findings, ", ")})
+// toleratedLines says what these bugs did, and how often.
+func (r Run) toleratedLines() (lines []Line) {
+	times := r.toleratedBugs()
+	for _, bug := range slices.Sorted(maps.Keys(times)) {
+		lines = append(lines, Line{KnownBugLabel, prose.Count(times[bug], "time") + ": " + bug})
 	}
 	return lines
 }
 
-// matchedBugs describes the known bugs that match the run's violations. Only these belong in its headline.
-func (r Run) matchedBugs() []string {
-	var counted checking.Result
-	for _, result := range r.Results {
-		counted.Findings = append(counted.Findings, result.Findings...)
+// unprovokedLines lists the bugs that the server has, and that the run did not provoke.
+func (r Run) unprovokedLines() (lines []Line) {
+	for _, bug := range checkers.Unprovoked(r.History) {
+		if lines == nil {
+			lines = append(lines, Line{UnprovokedLabel, "this release has these known bugs, the worst first:"})
+		}
+		lines = append(lines, Line{UnprovokedLabel, "- " + bug})
 	}
-	avoided := checkers.KnownBugs(r.History, nil)
-	return slices.DeleteFunc(checkers.KnownBugs(r.History, []checking.Result{counted}),
-		func(bug string) bool { return slices.Contains(avoided, bug) })
+	return lines
+}
+
+// KnownBugs describes the known bugs that the violations which count may be, and those that seem to be fixed.
+// [Run.Overview] has the others.
+func (r Run) KnownBugs() []string {
+	return append(r.matchedBugs(), checkers.SeemFixed(r.History, r.Results)...)
+}
+
+func (r Run) matchedBugs() (bugs []string) {
+	for _, result := range checking.Counted(r.Results) {
+		for _, f := range result.Findings {
+			for _, bug := range checkers.KnownBugsOf(r.History, f) {
+				if !slices.Contains(bugs, bug) {
+					bugs = append(bugs, bug)
+				}
+			}
+		}
+	}
+	return bugs
+}
+
+// allKnownBugs returns [Summary].KnownBugs.
+func (r Run) allKnownBugs() []string {
+	all := append(slices.Sorted(maps.Keys(r.toleratedBugs())), r.KnownBugs()...)
+	for _, bug := range checkers.Unprovoked(r.History) {
+		all = append(all, UnprovokedLabel+": "+bug)
+	}
+	return all
 }
 
 // unproved returns the tolerated signatures for which no finding is certain.
@@ -68,34 +88,21 @@ func (r Run) unproved() (signatures []string) {
 			proved[f.Signature] = proved[f.Signature] || !f.Unproved
 		}
 	}
-	for signature, ok := range proved {
-		if !ok {
-			signatures = append(signatures, signature)
-		}
-	}
-	slices.Sort(signatures)
-	return signatures
+	maps.DeleteFunc(proved, func(_ string, ok bool) bool { return ok })
+	return slices.Sorted(maps.Keys(proved))
 }
 
 // counts returns how often each signature showed, and in how many episodes. Both are nil if none did.
 func (r Run) counts() (counts, episodes map[string]int) {
-	findings := map[string][]checking.Finding{}
-	for _, result := range r.Results {
+	found := map[string][]history.Circumstances{}
+	for _, result := range checking.Counted(r.Results) {
 		for _, f := range slices.Concat(result.Findings, result.Tolerated) {
-			findings[f.Signature] = append(findings[f.Signature], f)
+			found[f.Signature] = append(found[f.Signature], f.Circumstances)
+			counts = with(counts, f.Signature, counts[f.Signature]+1+f.Repeats)
 		}
 	}
-	if len(findings) == 0 {
-		return nil, nil
-	}
-
-	counts = map[string]int{}
-	episodes = map[string]int{}
-	for signature, all := range findings {
-		episodes[signature] = checking.Episodes(all)
-		for _, f := range all {
-			counts[signature] += 1 + f.Repeats
-		}
+	for signature, all := range found {
+		episodes = with(episodes, signature, max(1, history.Episodes(all...)))
 	}
 	return counts, episodes
 }

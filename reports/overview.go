@@ -13,8 +13,8 @@ import (
 	"github.com/sunder-dev/sunder/reports/internal/rejected"
 )
 
-// Overview returns the lines with which the page and the terminal begin: whether the run was linearizable and had one
-// leader per term, under which faults, and on what. Those of a valid run include its [Run.Brief]. Overview is nil
+// Overview returns the lines with which the page and the terminal begin: whether the run had each property, which known
+// bugs it met, under which faults, and on what. Those of a valid run include its [Run.Brief]. Overview is nil
 // unless sunder recorded the run.
 func (r Run) Overview() []Line {
 	t, recorded := r.History.Test()
@@ -22,11 +22,16 @@ func (r Run) Overview() []Line {
 		return nil
 	}
 	notes := r.History.Notes()
-	lines := []Line{
-		{"linearizable", r.linearizable()},
-		{"one leader", r.oneLeader()},
-		{"faults", briefFaults(t, notes.Faults) + leaderFailures(notes)},
+	lines := []Line{{"linearizable", r.linearizable()}, {"one leader", r.oneLeader()}}
+	if results := r.about(checking.LeasesAndLocks); results != nil {
+		lines = append(lines, Line{"leases/locks", r.answerFor(results)})
 	}
+	if results := r.about(checking.Watches); results != nil {
+		lines = append(lines, Line{"watches", r.answerFor(results)})
+	}
+	lines = append(lines, r.toleratedLines()...)
+
+	lines = append(lines, Line{"faults", briefFaults(t, notes.Faults) + leaderFailures(notes)})
 	if n, families := countFaults(notes.Faults, true); n > 0 {
 		lines = append(lines, Line{"maintenance", fmt.Sprintf("%s: %s", prose.Count(n, "orderly operation"), families)})
 	}
@@ -37,17 +42,48 @@ func (r Run) Overview() []Line {
 	if brief := r.Brief(); brief != nil {
 		lines = append(lines, brief[1:]...)
 	}
+	lines = append(lines, r.unprovokedLines()...)
 	if omitted := notes.Omissions(); len(omitted) > 0 {
 		lines = append(lines, Line{"not tested", strings.Join(omitted, " ")})
 	}
 	return lines
 }
 
-// about returns the results on a subject that have checked something.
-func (r Run) about(subjects ...checking.Subject) []checking.Result {
-	return slices.DeleteFunc(slices.Clone(r.Results), func(result checking.Result) bool {
-		return result.Unchecked || !slices.Contains(subjects, result.Subject)
-	})
+// about returns what each checker says about a property, with only the findings that violate it.
+func (r Run) about(subjects ...checking.Subject) (results []checking.Result) {
+	for _, result := range r.Results {
+		unrelated := func(f checking.Finding) bool { return !slices.Contains(subjects, subjectOf(f, result)) }
+		own := result
+		own.Findings = slices.DeleteFunc(slices.Clone(result.Findings), unrelated)
+		own.Tolerated = slices.DeleteFunc(slices.Clone(result.Tolerated), unrelated)
+
+		switch hasOthers := len(result.Findings)+len(result.Tolerated) > 0; {
+		case len(own.Findings) > 0:
+		case len(own.Tolerated) > 0: // but not proved
+			own.Verdict = checking.Unknown
+		case result.Unchecked || !slices.Contains(subjects, result.Subject):
+			continue
+		case result.Partial == checking.StoppedAtFinding && result.Verdict == checking.Valid:
+			own.Verdict = checking.Unknown
+		case hasOthers && (result.Partial != "" || result.Counted().Verdict == checking.Unknown):
+			own.Verdict = checking.Unknown
+		case hasOthers:
+			own.Verdict = checking.Valid
+		}
+		results = append(results, own)
+	}
+	return results
+}
+
+// subjectOf returns the property that a finding of a checker violates.
+func subjectOf(f checking.Finding, of checking.Result) checking.Subject {
+	switch f.Anomaly.Name {
+	case checking.DoubleLeader: // the messages may show two leaders although the logs do not
+		return checking.OneLeaderPerTerm
+	case checking.IndexRegression:
+		return checking.Watches
+	}
+	return cmp.Or(f.Subject, of.Subject)
 }
 
 // checkersWith names the checkers of the results with a verdict.
@@ -61,41 +97,16 @@ func checkersWith(results []checking.Result, v checking.Verdict) string {
 	return strings.Join(names, ", ")
 }
 
-// yes returns the answer of valid results, with the qualifications that it needs.
-func (r Run) yes(results []checking.Result) string {
-	text := "yes"
-	if _, violations := toleratedBugs(results); violations != nil {
-		text += ", except for " + prose.List(violations)
-	}
+// yes returns the answer of valid results, with the qualification that it needs.
+func (r Run) yes() string {
 	if thorough := r.about(checking.Thoroughness); len(thorough) > 0 && checking.Worst(thorough) != checking.Valid {
-		text += ", as far as the run went"
+		return "yes, as far as the run went"
 	}
-	return text
+	return "yes"
 }
 
-// toleratedBugs names the known bugs that the results tolerated. Those of the API are upstream bugs that give some
-// request a wrong answer. Any other, such as a stale read, and whatever a user accepted, is an exception to the "yes".
-func toleratedBugs(results []checking.Result) (ofAPI, violations []string) {
-	for _, result := range results {
-		for _, f := range result.Tolerated {
-			name := cmp.Or(f.Known, &history.KnownBug{}).Name()
-			switch {
-			case name == "":
-				violations = append(violations, "the accepted "+f.Signature)
-			case f.Anomaly.Name == checking.WrongAnswer || f.Anomaly.Name == checking.IndexRegression:
-				ofAPI = append(ofAPI, name)
-			default:
-				violations = append(violations, "the known bug "+name)
-			}
-		}
-	}
-	slices.Sort(ofAPI)
-	slices.Sort(violations)
-	return slices.Compact(ofAPI), slices.Compact(violations)
-}
-
-func (r Run) linearizable() string {
-	results := r.about(checking.Linearizability)
+// answerFor says whether the run had the property that some results are about.
+func (r Run) answerFor(results []checking.Result) string {
 	verdict := checking.Worst(results)
 	by := checkersWith(results, verdict)
 	switch {
@@ -106,7 +117,11 @@ func (r Run) linearizable() string {
 	case verdict == checking.Unknown:
 		return "unknown (not decided by " + by + ")"
 	}
+	return r.yes() + " (checked by " + by + ")"
+}
 
+func (r Run) linearizable() string {
+	results := r.about(checking.Linearizability)
 	var all checking.CrossCheck
 	for _, result := range results {
 		if result.Porcupine != nil {
@@ -114,12 +129,10 @@ func (r Run) linearizable() string {
 			all.Confirmed += result.Porcupine.Confirmed
 		}
 	}
-	text := r.yes(results) + " (checked by " + by + ")"
-	if all.Keys > 0 {
+
+	text := r.answerFor(results)
+	if all.Keys > 0 && checking.Worst(results) == checking.Valid {
 		text += fmt.Sprintf("; Porcupine confirmed %d of %s", all.Confirmed, prose.Count(all.Keys, "register key"))
-	}
-	if ofAPI, _ := toleratedBugs(results); ofAPI != nil {
-		text += "; known API bugs tolerated: " + strings.Join(ofAPI, ", ")
 	}
 	return text
 }
@@ -137,14 +150,6 @@ func rejectedKeys(results []checking.Result) string {
 }
 
 func (r Run) oneLeader() string {
-	for _, result := range r.Results { // the messages may show two leaders although the logs do not
-		for _, f := range result.Findings {
-			if f.Anomaly.Name == checking.DoubleLeader {
-				return "NO: " + f.Anomaly.Why
-			}
-		}
-	}
-
 	results := r.about(checking.OneLeaderPerTerm, checking.OneLeaderAtATime)
 	if len(results) == 0 {
 		return "not checked in this run"
@@ -156,6 +161,8 @@ func (r Run) oneLeader() string {
 		why = prose.Count(first.Tally.Checked, "term") + " had a leader, and none had two"
 	}
 	switch {
+	case len(first.Findings) > 0 && first.Findings[0].Anomaly.Name == checking.DoubleLeader:
+		return "NO: " + first.Findings[0].Anomaly.Why
 	case verdict == checking.Invalid:
 		return "NO: " + why
 	case verdict == checking.Unknown:
@@ -163,7 +170,7 @@ func (r Run) oneLeader() string {
 	case len(r.about(checking.RaftRules)) == 0:
 		why += "; the members' messages and disks were not checked"
 	}
-	return r.yes(results) + ": " + why
+	return r.yes() + ": " + why
 }
 
 // leaderFailures returns the end of a sentence about the failures after which another member was elected.

@@ -66,7 +66,12 @@ type Outcome struct {
 	// Signatures are those of the run's unexpected violations, separated by spaces. A run that has some passes only if
 	// --pass-despite lists them.
 	Signatures string `json:"signatures,omitempty"`
+	// Tolerated are those of its violations that the run itself has identified as known or accepted bugs.
+	Tolerated string `json:"tolerated,omitempty"`
 }
+
+// Invalid reports whether the run had a violation that it was not expected to have.
+func (o Outcome) Invalid() bool { return o.Signatures+o.Tolerated != "" }
 
 // Suite is the result of a suite, or of one shard of it. The file is updated after every run, so it survives a killed
 // suite.
@@ -85,7 +90,7 @@ type Suite struct {
 	Totals []Totals `json:"totals,omitempty"`
 	// Findings are tonight's, and those of earlier nights that were still open. The most urgent come first.
 	Findings []SuiteFinding `json:"findings,omitempty"`
-	// Caveats counts the runs by the known bugs that they tolerated or avoided, and by what they did not check.
+	// Caveats counts the runs by the known bugs that they found or did not provoke, and by what they did not check.
 	Caveats map[string]int `json:"caveats,omitempty"`
 	// Tested identifies the plan, the servers and the files that affect a verdict. Its keys may change between releases.
 	Tested map[string]string `json:"tested,omitempty"`

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -42,7 +43,11 @@ type Summary struct {
 	Command  string           `json:"command"`     // the command that repeats it
 	Verdict  checking.Verdict `json:"verdict"`     // "valid", "invalid" or "unknown"
 	Why      string           `json:"why"`         // the reason for the verdict
-	// Reason classifies an unknown verdict: it is the most serious reason among the results. Remedy says what to do.
+	// Rest is the verdict apart from known and accepted bugs, if these are the only findings. It decides whether a suite
+	// or a search passes.
+	Rest *checking.Rest `json:"rest,omitempty"`
+	// Reason classifies an unknown verdict, or an unknown rest: it is the most serious reason among the results.
+	// Remedy says what to do.
 	Reason checking.Reason `json:"reason,omitempty"`
 	Remedy string          `json:"remedy,omitempty"`
 	// CutShort says that the run was interrupted or killed, whatever its verdict. An error or --fail-fast does not count.
@@ -51,17 +56,17 @@ type Summary struct {
 	Shortened string `json:"shortened,omitempty"`
 	// Exits lists servers that exited by themselves, whatever the verdict, unless a finding accounts for the exit.
 	Exits []liveness.Exit `json:"exits,omitempty"`
-	// Violated lists the checkers that found a violation. Expect is the run's expectation, if it has one.
+	// Violated lists the checkers that found a violation that counts. Expect is the run's expectation, if it has one.
 	Violated []string    `json:"violated,omitempty"`
 	Expect   Expectation `json:"expect,omitempty"`
 	// Found is the violation whose evidence was complete first; nil if there is none. Violations that a planted bug
 	// cannot cause are left out.
 	Found *Finding `json:"found,omitempty"`
-	// Signatures identify the distinct violations that count. KnownBugs describes the known bugs that the run found,
-	// tolerated or avoided.
+	// Signatures identify the distinct violations that count, which are those that fail a job. KnownBugs describes the
+	// known bugs that the run found, or did not provoke.
 	Signatures []string `json:"signatures,omitempty"`
 	KnownBugs  []string `json:"known_bugs,omitempty"`
-	// Tolerated has the signatures of the findings that do not count.
+	// Tolerated has the signatures of the findings that do not count, because they are known or accepted bugs.
 	Tolerated []string `json:"tolerated,omitempty"`
 	// Counts says how often each of those signatures showed, and each of the tolerated ones.
 	Counts map[string]int `json:"counts,omitempty"`
@@ -116,6 +121,17 @@ type Summary struct {
 	Starved      string                `json:"starved,omitempty"`
 	// Totals is what the run adds to those of a suite or a search. It is nil if that was not recorded.
 	Totals *Totals `json:"totals,omitempty"`
+}
+
+// Counted returns the summary with the verdict that decides whether a job passes; see [checking.Result.Counted].
+func (s Summary) Counted() Summary {
+	if s.Rest != nil {
+		s.Verdict = s.Rest.Verdict
+		s.Why = s.Rest.Why
+		s.Story = nil
+		s.Rest = nil
+	}
+	return s
 }
 
 // Failover returns the failover time over all faults. It is zero if no election was measured.
@@ -203,14 +219,34 @@ func (r Run) Summarize() Summary {
 	t, _ := r.History.Test()
 	s := describe(t)
 	s.Duration = r.History.End()
-	r.addVerdict(&s)
-	r.addFindings(&s)
-	r.addScope(&s)
+
+	counted := r
+	counted.Results = checking.Counted(r.Results)
+	counted.addVerdict(&s)
+	counted.addFindings(&s)
+	counted.addScope(&s)
 	r.addCalls(&s)
 	r.addFaults(&s, t)
+	s.Exits = liveness.Exits(r.History, r.Results)
+	s.Why = counted.explain(s) // it mentions much of the above
+	if verdict := checking.Worst(r.Results); verdict != s.Verdict {
+		r.addTolerated(&s, verdict)
+	}
 	s.Totals = r.totals(s)
-	s.Why = r.explain(s) // last, because it mentions much of the above
 	return s
+}
+
+// addTolerated gives its verdict to a run whose only findings are tolerated, and moves the other verdict to Rest.
+func (r Run) addTolerated(s *Summary, verdict checking.Verdict) {
+	s.Rest = &checking.Rest{Verdict: s.Verdict, Why: s.Why, Reason: s.Reason}
+	s.Verdict = verdict
+	s.Story = story.Of(r.History, r.Results)
+
+	var bugs []string
+	for _, line := range r.toleratedLines() {
+		bugs = append(bugs, line.Text+".")
+	}
+	s.Why = fmt.Sprintf("Known bugs showed. %s %s", strings.Join(bugs, " "), s.Rest.Why)
 }
 
 // addVerdict adds the verdict, and the circumstances that qualify it.
@@ -224,7 +260,6 @@ func (r Run) addVerdict(s *Summary) {
 	s.CutShort = r.cutShort()
 	s.Shortened = r.History.Notes().Shortened()
 	s.Starved = liveness.Starved(r.History)
-	s.Exits = liveness.Exits(r.History, r.Results)
 	s.Missed = checkers.Missed(r.Results) && s.Shortened == "" // the rest of the load might have found it
 }
 
@@ -253,7 +288,7 @@ func (r Run) addFindings(s *Summary) {
 	s.Counts, s.Episodes = r.counts()
 	s.Formerly = FormerSignatures(r.Results)
 	s.Unproved = r.unproved()
-	s.KnownBugs = checkers.KnownBugs(r.History, r.Results)
+	s.KnownBugs = r.allKnownBugs()
 }
 
 // addScope adds what the run covered and what its checkers looked at, and thus which findings it can rule out.
@@ -421,7 +456,7 @@ func (r Run) Sentence() string {
 		}
 	}
 	if v == checking.Valid && slices.ContainsFunc(results, func(r checking.Result) bool { return len(r.Tolerated) > 0 }) {
-		return "No violation was found, apart from known bugs."
+		return "No other violation was found."
 	}
 	if v == checking.Valid {
 		return "No violation was found."

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,9 +15,17 @@ type Totals struct {
 	Server string `json:"server"`          // the target, with its version and its planted bugs
 	Runs   int    `json:"runs,omitempty"`  // the number of runs
 	Calls  int    `json:"calls,omitempty"` // the number of calls
-	// Linearizable and OneLeader count the runs that checked each property.
+	// Invalid counts the runs with a violation, whether or not it failed the job.
+	Invalid int `json:"invalid,omitempty"`
+	// Linearizable, OneLeader, Leases and Watches count the runs that checked each property. Leases includes locks.
 	Linearizable Answers `json:"linearizable,omitzero"`
 	OneLeader    Answers `json:"one_leader,omitzero"`
+	Leases       Answers `json:"leases,omitzero"`
+	Watches      Answers `json:"watches,omitzero"`
+	// KnownBugRuns counts the runs that showed each known or accepted bug, and KnownBugTimes its violations. Their keys
+	// describe the bug.
+	KnownBugRuns  map[string]int `json:"known_bug_runs,omitempty"`
+	KnownBugTimes map[string]int `json:"known_bug_times,omitempty"`
 	// Keys counts the register keys that Porcupine was given, and ConfirmedKeys those that it found linearizable.
 	Keys          int `json:"keys,omitempty"`
 	ConfirmedKeys int `json:"confirmed_keys,omitempty"`
@@ -47,7 +56,7 @@ type Answers struct {
 	Yes     int `json:"yes,omitempty"`     // the property held
 	No      int `json:"no,omitempty"`      // it was violated, even if that is accepted or tolerated
 	Unknown int `json:"unknown,omitempty"` // it was not decided, or the run tested too little
-	// Tolerated counts the runs of Yes in which a known bug of the server's API gave wrong answers.
+	// Tolerated counts the runs of Yes that had wrong answers through a known bug. Only earlier releases stored any.
 	Tolerated int `json:"tolerated,omitempty"`
 }
 
@@ -57,6 +66,13 @@ func (r Run) totals(s Summary) *Totals {
 	t := &Totals{Server: serverOf(test), Runs: 1, Calls: s.OK + s.Fail + s.Info}
 	t.Linearizable = r.answer(r.about(checking.Linearizability))
 	t.OneLeader = r.answer(r.about(checking.OneLeaderPerTerm, checking.OneLeaderAtATime))
+	t.Leases = r.answer(r.about(checking.LeasesAndLocks))
+	t.Watches = r.answer(r.about(checking.Watches))
+	t.KnownBugTimes = r.toleratedBugs()
+	t.KnownBugRuns = oneEach(slices.Collect(maps.Keys(t.KnownBugTimes)))
+	if s.Verdict == checking.Invalid {
+		t.Invalid = 1
+	}
 	if s.Starved != "" {
 		t.Starved = 1
 	}
@@ -70,8 +86,7 @@ func (r Run) totals(s Summary) *Totals {
 			t.Terms += result.Tally.Checked
 		}
 	}
-	if r.sawTwoLeaders() {
-		t.OneLeader = Answers{No: 1}
+	if t.OneLeader.No > 0 {
 		t.Terms = 0
 	}
 
@@ -106,26 +121,15 @@ func serverOf(t history.Test) string {
 func (r Run) answer(results []checking.Result) Answers {
 	thorough := r.about(checking.Thoroughness)
 	incomplete := r.Trouble != "" || r.cutShort() || len(thorough) > 0 && checking.Worst(thorough) != checking.Valid
-	ofAPI, violations := toleratedBugs(results)
 	switch verdict := checking.Worst(results); {
 	case len(results) == 0:
 		return Answers{}
-	case verdict == checking.Invalid || violations != nil:
+	case verdict == checking.Invalid:
 		return Answers{No: 1}
 	case verdict == checking.Unknown || incomplete:
 		return Answers{Unknown: 1}
-	case ofAPI != nil:
-		return Answers{Yes: 1, Tolerated: 1}
 	}
 	return Answers{Yes: 1}
-}
-
-// sawTwoLeaders reports whether any checker did. The messages may show two leaders although the logs do not.
-func (r Run) sawTwoLeaders() bool {
-	twoLeaders := func(f checking.Finding) bool { return f.Anomaly.Name == checking.DoubleLeader }
-	return slices.ContainsFunc(r.Results, func(result checking.Result) bool {
-		return slices.ContainsFunc(slices.Concat(result.Findings, result.Tolerated), twoLeaders)
-	})
 }
 
 // addFaults counts faults by their impact, so that a crash at a failpoint is a crash too.

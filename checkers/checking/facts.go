@@ -48,6 +48,8 @@ const (
 	Linearizability  Subject = "linearizability"      // of keys, of a store, or of transactions
 	OneLeaderPerTerm Subject = "one-leader-per-term"  // no two nodes won the same term
 	OneLeaderAtATime Subject = "one-leader-at-a-time" // for systems without terms
+	LeasesAndLocks   Subject = "leases-and-locks"     // each lasts as promised, and has one holder
+	Watches          Subject = "watches"              // clients learn of each change that they wait for
 	RaftRules        Subject = "raft-rules"           // messages and disks follow the rules that prevent harm to clients
 	MonotonicTerms   Subject = "monotonic-terms"      // no node reports a lower term than before
 	EqualReplicas    Subject = "equal-replicas"       // nodes at the same index have the same state

@@ -2,7 +2,6 @@ package checking
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
 	"time"
 
@@ -26,8 +25,16 @@ type Finding struct {
 	Precondition history.Precondition `json:"precondition,omitempty"`
 	// Repeats is how many more violations with this signature the checker has counted.
 	Repeats int `json:"repeats,omitempty"`
-	// Known is the known bug that has this signature; nil if there is none.
+	// Circumstances decide whether it meets the precondition and the bounds of a known bug.
+	Circumstances history.Circumstances `json:"circumstances,omitzero"`
+	// Known is the known or accepted bug that has this signature; nil if there is none.
 	Known *history.KnownBug `json:"known,omitempty"`
+	// Tolerated says that it fails no job, because evidence identifies that bug, or a person has accepted it.
+	Tolerated bool `json:"tolerated,omitempty"`
+	// Excess says how it exceeds the bounds of that bug, and so is not tolerated.
+	Excess string `json:"excess,omitempty"`
+	// Subject is the property that it violates, if that is not the subject of its checker.
+	Subject Subject `json:"subject,omitempty"`
 	// Unproved marks a tolerated finding that is likely but not certain: the history may have a legal explanation.
 	Unproved bool `json:"unproved,omitempty"`
 	// Key is the register, set or lock that the violation is about; empty if it is about none, or several.
@@ -65,33 +72,6 @@ func (f Finding) occurrence() occurrence {
 func (f *Finding) Repeat(other Finding) {
 	f.Repeats++
 	f.others = append(f.others, other.occurrence())
-}
-
-// episodeLength is how long the violations that have one cause, such as a change of leader, may go on.
-const episodeLength = 3 * time.Second
-
-// Episodes returns how many of the violations of some findings are far enough apart to have separate causes. Repeats
-// without a time may all have one cause, so only each doubling of their number counts.
-func Episodes(findings []Finding) (n int) {
-	var times []time.Duration
-	untimed := 0
-	for _, f := range findings {
-		untimed += max(0, f.Repeats-len(f.others))
-		times = append(times, f.At)
-		for _, o := range f.others {
-			times = append(times, o.at)
-		}
-	}
-	slices.Sort(times)
-
-	var began time.Duration
-	for _, at := range times {
-		if n == 0 || at-began > episodeLength {
-			began = at
-			n++
-		}
-	}
-	return n + bits.Len(uint(untimed/2))
 }
 
 // Evidence is an operation or an observation in the proof of a [Finding].

@@ -18,8 +18,8 @@ type Violation struct {
 	Continued bool
 }
 
-// Combine merges distinct violations, the most important first, into one result. rest is the result if all of them are
-// tolerated.
+// Combine merges distinct violations, the most important first, into one result. rest is the result without
+// them.
 func Combine(rest Result, found ...Violation) Result {
 	if len(found) == 0 {
 		return rest
@@ -33,7 +33,7 @@ func Combine(rest Result, found ...Violation) Result {
 	return r
 }
 
-// Judge runs one checker, sets the signatures of its findings, and excludes tolerated bugs from the verdict.
+// Judge runs one checker, sets the signatures of its findings, and names the known bugs among them.
 func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.History) Result {
 	r := checkSafely(ctx, name, c, h)
 	if r.Verdict != Invalid {
@@ -43,49 +43,90 @@ func (o Options) Judge(ctx context.Context, name string, c Checker, h *history.H
 		r.Findings = r.Violations(h)
 		r = Combine(Result{}, Violation{Result: r})
 	}
-	known, excuses := o.knownBugs(h), excuse.For(h)
+	var findings []*Finding
+	for i := range r.parts {
+		v := &r.parts[i]
+		if len(v.Findings) == 0 {
+			v.Findings = []Finding{v.untyped(h)}
+		}
+		for j := range v.Findings {
+			findings = append(findings, &v.Findings[j])
+		}
+	}
+	known := o.knownBugs(h)
+	known.identify(name, r.rest.Tally, findings...)
+
+	out := r.withoutDoubts(known.excuses)
+	out.Checker = r.Checker
+	out.Elapsed = r.Elapsed
+	out.parts = nil
+	out.rest = nil
+	return out.withReason()
+}
+
+// withoutDoubts combines those parts of a result that are certainly violations, beginning with the ones that count.
+func (r Result) withoutDoubts(excuses *excuse.Ledger) Result {
 	rest := *r.rest
-	var counted []Violation
+	stopped := slices.ContainsFunc(r.parts, func(v Violation) bool { return !v.Continued })
+	if stopped {
+		rest = Result{Verdict: Valid, Partial: StoppedAtFinding, Tally: rest.Tally, AnsweredRightly: rest.AnsweredRightly,
+			Why: "checking stopped at a known or accepted violation"}
+	}
+
+	var counted, proved []Violation
 	var tolerated []Finding
 	for _, v := range r.parts {
-		counts := false
-		for i := range v.Findings {
-			f := &v.Findings[i]
-			known.identify(name, f)
-			counts = counts || !known.tolerates(f.Known)
-		}
-		if doubt := doubtAbout(v, excuses); counts && doubt != "" {
+		known := slices.DeleteFunc(slices.Clone(v.Findings), func(f Finding) bool { return !f.Tolerated })
+		tolerated = append(tolerated, known...)
+		counts := len(known) < len(v.Findings)
+		switch doubt := doubtAbout(v, excuses); {
+		case counts && doubt != "":
 			rest = Unknownf("%s, but %s", v.Why, doubt).Because(Undecided)
-			continue
-		}
-		if counts {
+		case counts:
 			counted = append(counted, v)
-			continue
-		}
-		tolerated = append(tolerated, v.Findings...)
-		if !v.Continued {
-			rest = Unknownf("checking stopped at a tolerated finding, which may hide others: %s", v.Why).
-				Because(StoppedAtFinding)
+		case !v.Findings[0].Unproved:
+			proved = append(proved, v)
 		}
 	}
 	if rest.Tally != nil {
 		rest.Tally = new(rest.Tally.tolerating(tolerated))
 	}
-	if why := excess(h, tolerated, rest.Tally); why != "" {
-		rest.Verdict = Unknown
-		rest.Reason = TooFrequent
-		rest.Why = why
+	rest = rest.withReason()
+
+	out := Combine(rest, slices.Concat(counted, proved)...)
+	out.Tolerated = tolerated
+	if out.Verdict == Invalid {
+		out.Partial = cmp.Or(rest.Reason, rest.Partial)
 	}
-	out := Combine(rest, counted...)
-	out.Checker, out.Elapsed, out.Tolerated, out.parts, out.rest = r.Checker, r.Elapsed, tolerated, nil, nil
-	switch stopped := slices.ContainsFunc(r.parts, func(v Violation) bool { return !v.Continued }); {
-	case out.Verdict != Invalid:
-	case stopped:
-		out.Partial = StoppedAtFinding
-	default:
-		out.Partial = cmp.Or(rest.withReason().Reason, rest.Partial)
+	if counted == nil && tolerated != nil {
+		out.Rest = &Rest{Verdict: rest.Verdict, Why: rest.Why, Reason: rest.Reason}
+		if out.Verdict == Valid { // no finding is proved, but one is likely
+			out.Verdict = Unknown
+			out.Why = tolerated[0].Anomaly.Why
+		}
 	}
-	return out.withReason()
+	return out
+}
+
+// Counted returns the result without its tolerated findings. It decides whether a job passes.
+func (r Result) Counted() Result {
+	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Tolerated })
+	if r.Rest != nil {
+		r.Verdict = r.Rest.Verdict
+		r.Why = r.Rest.Why
+		r.Reason = r.Rest.Reason
+		r.Ops = nil
+		r.Rest = nil
+	}
+	return r
+}
+
+// Counted returns [Result.Counted] for each result.
+func Counted(results []Result) (counted []Result) {
+	for _, r := range results {
+		counted = append(counted, r.Counted())
+	}
+	return counted
 }
 
 // doubtAbout says why sunder itself may have caused all findings of a violation, or returns "".

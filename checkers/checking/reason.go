@@ -20,8 +20,6 @@ const (
 	InternalError Reason = "internal-error"
 	// NotServing means that the cluster or a member did not serve when it should have, but no violation is proven.
 	NotServing Reason = "not-serving"
-	// TooFrequent means that a tolerated bug showed more often than its bound allows, so another bug may hide behind it.
-	TooFrequent Reason = "too-frequent"
 	// Undecided means that a checker could not decide, for example at its limit of time or memory. A result that gives
 	// no reason has this one.
 	Undecided Reason = "undecided"
@@ -35,7 +33,7 @@ const (
 )
 
 var reasonsBySeverity = []Reason{
-	NodeExited, MalformedHistory, CutShort, InternalError, NotServing, TooFrequent, Undecided, StoppedAtFinding,
+	NodeExited, MalformedHistory, CutShort, InternalError, NotServing, Undecided, StoppedAtFinding,
 	TestedTooLittle, BugMissed,
 }
 
@@ -45,7 +43,6 @@ var remedies = map[Reason]string{
 	CutShort:         "repeat the run, and let it finish",
 	InternalError:    "report this bug of the checker, with the history",
 	NotServing:       "look at the node logs; if the cluster is only slow, raise --recover-timeout or --op-timeout",
-	TooFrequent:      "repeat the run with a release that you trust; if the bug is rarer there, this is a regression",
 	Undecided:        "look at the checker's result; if it ran out of time or memory, check again with higher limits",
 	StoppedAtFinding: "avoid the finding with another workload or release, and run without --fail-fast",
 	TestedTooLittle:  "use a longer run, more load, or a less busy machine",

@@ -90,8 +90,11 @@ type Result struct {
 	Findings []Finding     `json:"findings,omitempty"`
 	Attach   []Attachment  `json:"attach,omitempty"` // evidence for the report to draw
 	Elapsed  time.Duration `json:"took_ns"`          // the duration of the check
-	// Tolerated are violations that match known bugs, and so do not affect the verdict.
+	// Tolerated are the findings that fail no job, because they are known or accepted bugs. Those that are not proved
+	// are listed only here.
 	Tolerated []Finding `json:"tolerated,omitempty"`
+	// Rest is the result apart from those findings, if there is no other.
+	Rest *Rest `json:"rest,omitempty"`
 	// AnsweredRightly has the signatures of known wrong answers whose requests got the right answer at least once.
 	AnsweredRightly []string `json:"answered_rightly,omitempty"`
 	// Tally says how much was checked. A result cannot be valid if its tally has an undecided item, no checked one, or
@@ -115,6 +118,13 @@ type Result struct {
 	// without them. See [Combine].
 	parts []Violation
 	rest  *Result
+}
+
+// Rest is a verdict apart from tolerated findings.
+type Rest struct {
+	Verdict Verdict `json:"verdict"`          // "valid" or "unknown"
+	Why     string  `json:"why"`              // the reason for that verdict
+	Reason  Reason  `json:"reason,omitempty"` // its class, if it is unknown
 }
 
 // CrossCheck is the outcome of a second check by an independent checker.

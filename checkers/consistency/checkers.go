@@ -120,6 +120,7 @@ func Checkers() map[string]checking.Entry {
 			Live:  checking.LiveWhole,
 			New:   func(o checking.Options, _ string) checking.Checker { return watches{o, stores} },
 			Facts: checking.Facts{
+				Subject:      checking.Watches,
 				Anomalies:    []string{checking.BrokenWatch},
 				OpenVariants: true,
 			},
@@ -141,6 +142,7 @@ func Checkers() map[string]checking.Entry {
 			About: "clients that wait for a key to change are notified, as long as no fault is active",
 			New:   func(o checking.Options, _ string) checking.Checker { return wakeup{o} },
 			Facts: checking.Facts{
+				Subject: checking.Watches,
 				Anomalies: []string{
 					checking.MissedWakeup, checking.StaleRead, checking.WrongAnswer, checking.PhantomValue,
 				},

@@ -42,6 +42,9 @@ func (c revisions) Check(ctx context.Context, h *history.History) checking.Resul
 		if !f.Mild {
 			result = checkutil.WithCaveat(h, result)
 		}
+		if f.AboutLeases() {
+			result.Findings[0].Subject = checking.LeasesAndLocks
+		}
 		found = append(found, checking.Violation{Result: result, Continued: f.Passed})
 	}
 	if r.Found == nil && found != nil {

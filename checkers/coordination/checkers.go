@@ -35,13 +35,14 @@ func Checkers() map[string]checking.Entry {
 			About: "no two clients hold the same lock or leadership at once, as seen by the clients and the resource",
 			Live:  checking.LiveWhole,
 			New:   func(o checking.Options, _ string) checking.Checker { return mutex{o} },
-			Facts: checking.Facts{Anomalies: []string{checking.DoubleHolder}},
+			Facts: checking.Facts{Subject: checking.LeasesAndLocks, Anomalies: []string{checking.DoubleHolder}},
 		},
 		"fencing": {
 			About: "fencing tokens increase with each holder, and the resource never accepts an old token after a newer one",
 			Live:  checking.LiveWhole,
 			New:   func(o checking.Options, _ string) checking.Checker { return fencing{o} },
 			Facts: checking.Facts{
+				Subject:   checking.LeasesAndLocks,
 				Anomalies: []string{checking.StaleToken, checking.DuplicateToken, checking.LowerToken},
 			},
 		},
@@ -50,6 +51,7 @@ func Checkers() map[string]checking.Entry {
 			Live:  checking.LiveWhole,
 			New:   func(o checking.Options, _ string) checking.Checker { return lease{o} },
 			Facts: checking.Facts{
+				Subject:      checking.LeasesAndLocks,
 				Anomalies:    []string{checking.BrokenLease, checking.PhantomValue},
 				OpenVariants: true,
 			},

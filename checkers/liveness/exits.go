@@ -40,10 +40,9 @@ const (
 // An injected error accounts for a deliberate exit.
 func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 	notes, excuses := h.Notes(), excuse.For(h)
-	var reported, tolerated []checking.Finding
+	var reported []checking.Finding
 	for _, r := range results {
 		reported = append(reported, r.Findings...)
-		tolerated = append(tolerated, r.Tolerated...)
 	}
 	panicked := func(e history.Observed[history.Exit]) bool {
 		c, ok := excuses.CauseOf(e)
@@ -51,7 +50,7 @@ func Exits(h *history.History, results []checking.Result) (exits []Exit) {
 			return false
 		}
 		cause := crashFinding(h, c, excuses)
-		return slices.ContainsFunc(slices.Concat(reported, tolerated), func(f checking.Finding) bool {
+		return slices.ContainsFunc(reported, func(f checking.Finding) bool {
 			sameVariant := f.Variant == cause.Variant || slices.Contains(cause.Formerly, panicPrefix+f.Variant)
 			return f.Anomaly.Name == checking.Panic && sameVariant
 		})

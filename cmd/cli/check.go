@@ -83,9 +83,9 @@ The report directory of one of etcd's robustness tests is read as well.`,
 				return err
 			}
 			if format == cmdline.JSON {
-				return printJSON(cmd, h, results)
+				return printJSON(cmd, h, results, check.ExitVerdict(results))
 			}
-			return printResults(cmd, h, results, verbose)
+			return printResults(cmd, h, results, check.ExitVerdict(results), verbose)
 		},
 	}
 	flags := cmd.Flags()
@@ -160,7 +160,7 @@ search that was killed gets its final result, which includes its last run. With
 			if err != nil {
 				return err
 			}
-			verdict := printResults(cmd, h, results, verbose)
+			verdict := printResults(cmd, h, results, check.ExitVerdict(results), verbose)
 			if cmd.Context().Err() != nil {
 				return verdict // keep the earlier results
 			}
@@ -298,27 +298,28 @@ func (a app) recheck(
 	return results, nil
 }
 
-// printResults prints the summary of a check. A verdict other than valid is returned as the error.
-func printResults(cmd *cobra.Command, h *history.History, results []checking.Result, verbose bool) error {
+// printResults prints the summary of a check. It returns the error for the exit code of the verdict exit.
+func printResults(
+	cmd *cobra.Command, h *history.History, results []checking.Result, exit checking.Verdict, verbose bool,
+) error {
 	out, verdict := console.New(cmd.OutOrStdout()), checking.Worst(results)
 	out.Summary(console.Summary{History: h, Results: results, Story: story.Of(h, results), Verbose: verbose})
 	out.Verdict(h, verdict)
 	if err := cmd.Context().Err(); err != nil {
 		return err
 	}
-	return verdictError(verdict)
+	return verdictError(exit)
 }
 
-func printJSON(cmd *cobra.Command, h *history.History, results []checking.Result) error {
-	verdict := checking.Worst(results)
+func printJSON(cmd *cobra.Command, h *history.History, results []checking.Result, exit checking.Verdict) error {
 	err := console.WriteJSON(cmd.OutOrStdout(), struct {
 		Verdict     checking.Verdict    `json:"verdict"`
 		Coverage    reports.Coverage    `json:"coverage"`
 		APICoverage reports.APICoverage `json:"api_coverage,omitempty"`
 		Results     []checking.Result   `json:"results"`
-	}{verdict, reports.CoverageOf(h), reports.APICoverageOf(h), results})
+	}{checking.Worst(results), reports.CoverageOf(h), reports.APICoverageOf(h), results})
 	if err = errors.Join(err, cmd.Context().Err()); err != nil {
 		return err
 	}
-	return verdictError(verdict)
+	return verdictError(exit)
 }

@@ -108,7 +108,6 @@ func overlap(a, b string) bool {
 // open opens the memory, if there is one. The caller calls close.
 func (f *nightFlags) open(cmd *cobra.Command, a app, isShard bool) record.Nights {
 	f.accept.WarnOfMistakes(cmd.ErrOrStderr(), a.Checkers)
-	f.accept.WarnOfConditions(cmd.ErrOrStderr())
 	nights := record.Nights{Tickets: f.accept.Tickets(), OfSuite: f.ofSuite, BuiltIn: slices.Sorted(maps.Keys(a.Targets))}
 	if f.dir != "" {
 		options := memory.Options{Limit: int64(f.limit) << 20, ReadOnly: isShard}

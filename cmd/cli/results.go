@@ -27,6 +27,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
+	"github.com/sunder-dev/sunder/reports/view"
 )
 
 // This file connects suite, search, merge and report to their record, and displays its result.
@@ -179,6 +180,9 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 			line := strings.TrimSpace(fmt.Sprintf("%s: %s: %s. %s", f.State, f.Title(), f.Progress(), f.KnownBug))
 			fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line+" "+f.Unchecked)))
 		}
+	}
+	if violated := view.Violated(s); violated != "" {
+		fmt.Fprintln(w, violated)
 	}
 	fmt.Fprintf(w, "%s: %s, in %s\n", s.Name, totals, s.Elapsed.Round(time.Second))
 	fmt.Fprintln(w, filepath.Join(dir, page))

@@ -287,20 +287,21 @@ func (f *runFlags) conclude(cmd *cobra.Command, say io.Writer, o sunder.Outcome,
 		}
 	}
 
+	verdict := f.check.ExitVerdict(o.Results)
 	switch {
 	case f.spec.Expect.AllowsViolation() && o.Results != nil:
 		return f.judge(cmd.ErrOrStderr(), o, err)
-	case o.Verdict == checking.Invalid && !errors.Is(o.Trouble, context.Canceled):
+	case verdict == checking.Invalid && !errors.Is(o.Trouble, context.Canceled):
 		if err != nil { // a violation takes precedence over other errors
 			printError(cmd.ErrOrStderr(), err)
 		}
-		return verdictError(o.Verdict)
+		return verdictError(verdict)
 	case errors.Is(err, target.ErrRejected):
 		return cmdline.Usage(cmd, err)
 	case err != nil:
 		return err
 	}
-	return verdictError(o.Verdict)
+	return verdictError(verdict)
 }
 
 // judge compares a run with an expectation that allows a violation, and returns the error for the exit code.

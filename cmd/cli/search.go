@@ -341,6 +341,9 @@ func (a app) newSearch(args []string, budget time.Duration) (s search.Search, er
 // printSearchRun prints a line of progress, and what is new or wrong in a run.
 func printSearchRun(say func(format string, args ...any), r search.Run) {
 	verdict := map[reports.Status]string{reports.Passed: "valid", reports.Failed: "invalid"}[r.End.Status]
+	if r.End.Status == reports.Passed && r.End.Invalid() {
+		verdict = "invalid, through known bugs"
+	}
 	line := fmt.Sprintf("[%s] run %d: %s", r.Elapsed.Round(time.Second), r.Number, cmp.Or(verdict, string(r.End.Status)))
 	if t := r.Totals; t.Blocks > 0 {
 		line += fmt.Sprintf("; %d blocks of code reached and %d overlaps tried so far", t.Blocks, t.Overlaps)

@@ -216,6 +216,9 @@ func asExpected(o reports.Outcome) string {
 	if o.Status == reports.Passed && reports.Expectation(o.Expect).Violation() {
 		return " (invalid, as expected)"
 	}
+	if o.Status == reports.Passed && o.Invalid() {
+		return " (invalid, through known bugs)"
+	}
 	return ""
 }
 

@@ -63,6 +63,12 @@ type KnownBug struct {
 	// NeverTriggered says that workloads avoid the trigger even in a run that fails on known bugs.
 	NeverTriggered bool `json:"-"`
 
+	// Settled says that a person has declared the bug fixed or obsolete. Except in the releases before Fixed, no entry
+	// then tolerates its signatures.
+	Settled bool `json:"settled,omitempty"`
+	// SpoiledFrom is the time from which all violations of a run count as this bug's; 0 if it has not spoiled the run.
+	SpoiledFrom time.Duration `json:"spoiled_from_ns,omitempty"`
+
 	// FixedIn is the first release of the run's series that has a fix; empty if there is none.
 	FixedIn string `json:"fixed_in,omitempty"`
 	// AssumedIn is the run's release, if that is later than LastSeen.

@@ -27,7 +27,12 @@ var marks = map[reports.Status]string{
 // Markdown returns the summary of a suite: the failures with their commands, then a table of all runs.
 func Markdown(s reports.Suite) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s %s: %s\n\n", marks[s.Worst()], markdown(s.Name), s.Worst())
+	mark, result := marks[s.Worst()], string(s.Worst())
+	if violated := view.Violated(s); violated != "" && s.Worst() == reports.Passed {
+		mark = "⚠️"
+		result += ", but " + violated
+	}
+	fmt.Fprintf(&b, "## %s %s: %s\n\n", mark, markdown(s.Name), result)
 	fmt.Fprintf(
 		&b,
 		"%d passed, %d failed, %d unknown, %d errors, %d not run, in %s.\n",

@@ -55,6 +55,23 @@ func (x index) Green() bool {
 	return len(x.Rows) > 0 && len(x.Bad) == 0 && len(x.Lost) == 0 && len(x.Unread) == 0
 }
 
+// Violated says what the runs have violated although they may have passed, or returns "".
+func (x index) Violated() string {
+	if x.Suite != nil {
+		return view.Violated(*x.Suite)
+	}
+	known := 0
+	for _, row := range x.Rows {
+		if latest := row.Latest(); latest.Rest != nil && latest.Verdict == checking.Invalid {
+			known++
+		}
+	}
+	if known == 0 {
+		return ""
+	}
+	return prose.Count(known, "test case") + " invalid in the latest run, through known or accepted bugs"
+}
+
 // IsExpected is [expected] for the template.
 func (index) IsExpected(r reports.Found) bool { return expected(r) }
 

@@ -87,6 +87,9 @@ func JUnit(w io.Writer, s reports.Suite) error {
 			message.Message = labels + ": " + message.Message
 			c.Out = "invalid: " + labels + "\n" + c.Out
 		}
+		if o.Tolerated != "" {
+			c.Out = "invalid through known bugs: " + printable(o.Tolerated) + "\n" + c.Out
+		}
 		switch o.Status {
 		case reports.Failed:
 			c.Failure = message

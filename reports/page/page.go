@@ -40,34 +40,35 @@ var script, scriptHash = view.Script(templates, "templates/report.js")
 
 // Page is the data of the report's template.
 type Page struct {
-	Title, Sentence, Trouble  string
-	Verdict                   checking.Verdict
-	Test                      history.Test
-	Known                     bool // whether the history has a description of its run
-	Results                   []checking.Result
-	Summary                   reports.Summary
-	Answers, Brief, KnownBugs []reports.Line
-	Shown                     map[string]bool // checkers that have evidence on the page
-	AllFaults, Unconfirmed    int             // numbers of faults
-	Story                     []sentence      // the sentences of the explanation
-	Scene                     *drawing        // the picture of the explanation
-	Steps                     []step
-	Asked                     string // options that differ from the defaults
-	Evidence                  []Evidence
-	Hang                      *hangSection
-	Counts                    []counted
-	Overview                  drawing
-	Faults                    []fault
-	NotesError                string
-	Longest                   *answer // the review's entry on the longest outage
-	Facts                     []fact
-	Files                     []file
-	Duration                  time.Duration
-	Review                    []answer
-	Series                    reports.Series
-	Buckets                   figures
-	Script                    template.JS
-	ScriptHash                template.HTMLAttr
+	Title, Sentence, Trouble string
+	Verdict                  checking.Verdict
+	Test                     history.Test
+	Known                    bool // whether the history has a description of its run
+	Results                  []checking.Result
+	Summary                  reports.Summary
+	Answers, Brief           []reports.Line
+	KnownBugs                []string
+	Shown                    map[string]bool // checkers that have evidence on the page
+	AllFaults, Unconfirmed   int             // numbers of faults
+	Story                    []sentence      // the sentences of the explanation
+	Scene                    *drawing        // the picture of the explanation
+	Steps                    []step
+	Asked                    string // options that differ from the defaults
+	Evidence                 []Evidence
+	Hang                     *hangSection
+	Counts                   []counted
+	Overview                 drawing
+	Faults                   []fault
+	NotesError               string
+	Longest                  *answer // the review's entry on the longest outage
+	Facts                    []fact
+	Files                    []file
+	Duration                 time.Duration
+	Review                   []answer
+	Series                   reports.Series
+	Buckets                  figures
+	Script                   template.JS
+	ScriptHash               template.HTMLAttr
 
 	leaders leaders
 	served  liveness.Availability

@@ -78,16 +78,28 @@ func (s *Story) Explains(h *history.History, t checking.Timeline) bool {
 // are -1 if there is none, as for a nil story.
 func (s *Story) Source(results []checking.Result) (result, finding int) {
 	result, finding = -1, -1
+	var best checking.Finding
 	// A story explains the earliest finding of its anomaly. Its checker has one result for each workload.
 	for i, r := range results {
 		for j, f := range r.Findings {
 			sameKind := s != nil && r.Checker == s.Checker && f.Anomaly.Name == s.Anomaly
-			if sameKind && (result < 0 || f.At < results[result].Findings[finding].At) {
-				result, finding = i, j
+			if sameKind && (result < 0 || cmp.Or(knownLast(f, best), cmp.Compare(f.At, best.At)) < 0) {
+				result, finding, best = i, j, f
 			}
 		}
 	}
 	return result, finding
+}
+
+// knownLast orders findings so that a tolerated one never takes the story from one that fails a job.
+func knownLast(a, b checking.Finding) int {
+	switch {
+	case a.Tolerated == b.Tolerated:
+		return 0
+	case a.Tolerated:
+		return 1
+	}
+	return -1
 }
 
 // Fact is an observation from the history.
@@ -113,7 +125,7 @@ func Of(h *history.History, results []checking.Result) *Story {
 		return nil
 	}
 	worst := slices.MinFunc(all, func(a, b violation) int {
-		return cmp.Or(cmp.Compare(rank(a.Anomaly), rank(b.Anomaly)), cmp.Compare(a.At, b.At))
+		return cmp.Or(knownLast(a.Finding, b.Finding), cmp.Compare(rank(a.Anomaly), rank(b.Anomaly)), cmp.Compare(a.At, b.At))
 	})
 	k := kindOf(worst.Anomaly)
 	s := &Story{

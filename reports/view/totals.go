@@ -63,12 +63,46 @@ func totalsOf(s reports.Suite) *totals {
 		text := prose.Count(n, "test case") + " had an error or did not run"
 		t.Remarks = append(t.Remarks, reports.Line{Label: "missing", Text: text})
 	}
-	violations := sum(t.Servers, func(t reports.Totals) int { return t.Linearizable.No + t.OneLeader.No })
-	if violations > 0 && s.Worst() == reports.Passed {
-		text := "the job passed because a ticket, a known bug, the base or an expectation covers each violation"
+	if Violated(s) != "" && s.Worst() == reports.Passed {
+		text := "the job passed because a known bug, a ticket, the base or an expectation covers each violation"
 		t.Properties = append(t.Properties, reports.Line{Label: "accepted", Text: text})
 	}
 	return t
+}
+
+// A property is one of the questions that every run answers.
+type property struct {
+	label, name string
+	of          func(reports.Totals) reports.Answers
+}
+
+var allProperties = []property{
+	{"linearizable", "linearizability", func(t reports.Totals) reports.Answers { return t.Linearizable }},
+	{"one leader", "one leader per term", func(t reports.Totals) reports.Answers { return t.OneLeader }},
+	{"leases/locks", "leases or locks", func(t reports.Totals) reports.Answers { return t.Leases }},
+	{"watches", "watches", func(t reports.Totals) reports.Answers { return t.Watches }},
+}
+
+// violations counts the runs that violated the property.
+func (p property) violations(t reports.Totals) int { return p.of(t).No + p.of(t).Tolerated }
+
+// Violated says how many runs of a job were invalid, and what they violated. It returns "" if none was. Runs that had to
+// find a violation do not count.
+func Violated(s reports.Suite) string {
+	var violated []string
+	invalid := sum(s.Totals, func(t reports.Totals) int { return t.Invalid })
+	for _, p := range allProperties {
+		if n := sum(s.Totals, p.violations); n > 0 {
+			violated = append(violated, fmt.Sprintf("%s in %d", p.name, n))
+			invalid = max(invalid, n)
+		}
+	}
+	if invalid == 0 {
+		return ""
+	}
+	runs := prose.Count(sum(s.Totals, func(t reports.Totals) int { return t.Runs }), "run")
+	return fmt.Sprintf("%d of %s invalid; violated: %s", invalid, runs,
+		cmp.Or(strings.Join(violated, ", "), "other checks, such as those of the members' state and logs"))
 }
 
 func sum(all []reports.Totals, of func(reports.Totals) int) (n int) {
@@ -78,25 +112,37 @@ func sum(all []reports.Totals, of func(reports.Totals) int) (n int) {
 	return n
 }
 
-// properties says whether the runs were linearizable, and had one leader.
-func properties(all []reports.Totals) []reports.Line {
-	linearizable := answer(all, func(t reports.Totals) reports.Answers { return t.Linearizable })
+// properties says whether the runs had each property, and which known bugs they met.
+func properties(all []reports.Totals) (lines []reports.Line) {
+	for _, p := range allProperties {
+		lines = append(lines, reports.Line{Label: p.label, Text: answer(all, p)})
+	}
 	if keys := sum(all, func(t reports.Totals) int { return t.Keys }); keys > 0 {
 		confirmed := sum(all, func(t reports.Totals) int { return t.ConfirmedKeys })
-		linearizable += fmt.Sprintf("; Porcupine confirmed %d of %s", confirmed, prose.Count(keys, "register key"))
+		lines[0].Text += fmt.Sprintf("; Porcupine confirmed %d of %s", confirmed, prose.Count(keys, "register key"))
 	}
-	oneLeader := answer(all, func(t reports.Totals) reports.Answers { return t.OneLeader })
 	if terms := sum(all, func(t reports.Totals) int { return t.Terms }); terms > 0 {
-		oneLeader += fmt.Sprintf("; %s had exactly one", prose.Count(terms, "term"))
+		lines[1].Text += fmt.Sprintf("; %s had exactly one", prose.Count(terms, "term"))
 	}
-	return []reports.Line{{Label: "linearizable", Text: linearizable}, {Label: "one leader", Text: oneLeader}}
+	isUnchecked := func(line reports.Line) bool { return line.Text == notChecked }
+	lines = append(lines[:2], slices.DeleteFunc(lines[2:], isUnchecked)...) // most targets have neither leases nor watches
+
+	for _, t := range all {
+		for _, bug := range slices.Sorted(maps.Keys(t.KnownBugRuns)) {
+			lines = append(lines, reports.Line{Label: reports.KnownBugLabel, Text: fmt.Sprintf("%s in %d of %s of %s: %s",
+				prose.Count(t.KnownBugTimes[bug], "time"), t.KnownBugRuns[bug], prose.Count(t.Runs, "run"), t.Server, bug)})
+		}
+	}
+	return lines
 }
 
+const notChecked = "not checked"
+
 // answer says whether a property held. It is yes only if it held in every run that checked it.
-func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) string {
-	yes := sum(all, func(t reports.Totals) int { return of(t).Yes })
-	no := sum(all, func(t reports.Totals) int { return of(t).No })
-	unknown := sum(all, func(t reports.Totals) int { return of(t).Unknown })
+func answer(all []reports.Totals, p property) string {
+	yes := sum(all, func(t reports.Totals) int { return p.of(t).Yes })
+	no := sum(all, p.violations)
+	unknown := sum(all, func(t reports.Totals) int { return p.of(t).Unknown })
 	runs := prose.Count(sum(all, func(t reports.Totals) int { return t.Runs }), "run")
 	switch {
 	case no > 0:
@@ -104,13 +150,9 @@ func answer(all []reports.Totals, of func(reports.Totals) reports.Answers) strin
 	case unknown > 0:
 		return fmt.Sprintf("unknown in %d of %s, and yes in %d", unknown, runs, yes)
 	case yes == 0:
-		return "not checked"
+		return notChecked
 	}
-	text := fmt.Sprintf("yes, in %d of %s", yes, runs)
-	if tolerated := sum(all, func(t reports.Totals) int { return of(t).Tolerated }); tolerated > 0 {
-		text += fmt.Sprintf(" (%d also met a known, tolerated bug of the API)", tolerated)
-	}
-	return text
+	return fmt.Sprintf("yes, in %d of %s", yes, runs)
 }
 
 func remarks(all []reports.Totals) (lines []reports.Line) {

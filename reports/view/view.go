@@ -39,10 +39,11 @@ func Script(files embed.FS, path string) (script template.JS, hash template.HTML
 }
 
 var functions = template.FuncMap{
-	"at":    At,
-	"upper": func(v checking.Verdict) string { return strings.ToUpper(v.String()) },
-	"took":  func(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) },
-	"ms":    func(d time.Duration) string { return fmt.Sprintf("%.1f ms", float64(d)/float64(time.Millisecond)) },
+	"at":       At,
+	"violated": Violated,
+	"upper":    func(v checking.Verdict) string { return strings.ToUpper(v.String()) },
+	"took":     func(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) },
+	"ms":       func(d time.Duration) string { return fmt.Sprintf("%.1f ms", float64(d)/float64(time.Millisecond)) },
 	"mark": func(s reports.Status) string {
 		return map[reports.Status]string{
 			reports.Passed: "✓", reports.Failed: "✗", reports.Broken: "!", reports.Unknown: "?", reports.NotRun: "–",

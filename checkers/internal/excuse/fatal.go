@@ -50,7 +50,7 @@ var (
 	KnownBug = rule(Rule{
 		Name:    "known-bug",
 		Event:   "a finding has the signature of a tolerated bug, or is accepted",
-		Anomaly: "that finding, if the checker can check everything else",
+		Anomaly: "none: the run is invalid, but that finding fails no job",
 		Node:    "any",
 		Period:  "the whole run, up to the bug's bound",
 		Why:     "A known bug must not hide new ones.",
@@ -184,9 +184,4 @@ func (l *Ledger) CauseOf(e history.Observed[history.Exit]) (crash.Crash, bool) {
 		l.crashes = crash.All(l.notes)
 	}
 	return crash.Cause(l.notes, l.crashes, e)
-}
-
-// Tolerates decides [KnownBug]. With failOnUpstream, only findings that the user accepted are tolerated.
-func Tolerates(bug *history.KnownBug, failOnUpstream bool) bool {
-	return bug != nil && bug.Tolerated && (!failOnUpstream || bug.Ref == "")
 }

@@ -3,6 +3,7 @@ package replay
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -67,6 +68,12 @@ const (
 	putInOpenEndedDelete    = "accepted-put-in-open-ended-delete"
 	putBeforeNestedDelete   = "accepted-put-before-nested-delete"
 )
+
+// AboutLeases reports whether a lease did not last as promised, although all answers fit one order of changes.
+func (f *Finding) AboutLeases() bool {
+	others := []string{keyOutlivedLease, wrongLeaseState, wrongTTL, remainingTooLong}
+	return strings.HasPrefix(f.Variant, earlyExpiry) || slices.Contains(others, f.Variant)
+}
 
 // findings holds the first finding of each kind: a variant with one precondition, or none.
 // Worlds share it, so it is never changed in place.

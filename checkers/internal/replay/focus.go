@@ -16,7 +16,7 @@ import (
 type stretch struct{ from, to int64 }
 
 // provedLocally reports whether a focused replay proves those findings of a beam that the quick replay has not, so that
-// the beam completes them. A tolerated finding needs no proof, because the verdict is valid whether or not another
+// the beam completes them. A tolerated finding needs no proof, because a job passes whether or not another
 // world avoids it. If the beam decides with such a finding, the finding says that it is not proved.
 func (r *Replay) provedLocally(ctx context.Context, in *index, quick *Replay) bool {
 	focus := in.stretchesOf(findings(r.Findings).without(quick.Findings))

@@ -20,7 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// acceptFile is the file of --accept and --pass-despite. See docs/etcd-consul/nightly.md#known-bugs.
+// acceptFile is the file of findings, which --accept and --pass-despite take. See docs/etcd-consul/nightly.md#known-bugs.
 type acceptFile struct {
 	// Findings lists the findings to tolerate, and those that are settled.
 	Findings []acceptedFinding `yaml:"findings"`
@@ -55,7 +55,7 @@ type acceptedFinding struct {
 	LastSeen string `yaml:"last_seen"`
 	// When names the precondition that a finding must meet. See docs/reference/excuses.md#preconditions-of-known-bugs.
 	When string `yaml:"when"`
-	// AtMost limits how often each checker may find the bug in a run, beyond which the verdict is unknown. It is a count,
+	// AtMost limits how often each checker may find the bug in a run, beyond which the finding counts. It is a count,
 	// a share of the checker's items, a count for each hour, or a sum of these: "3", "2%", "10/h" or "3+2%".
 	AtMost string `yaml:"at_most"`
 	// AtMostEpisodes does that for a bug that strikes many items at once. Findings within 3 s are one episode, and a
@@ -185,8 +185,6 @@ func (e acceptedFinding) checkVersions() error {
 type Accept struct {
 	path    string
 	tickets []tracking.Ticket
-	// findings has those that a run tolerates.
-	findings []history.KnownBug
 	// warnings name the texts that say nothing. Released files may have them.
 	warnings []string
 }
@@ -194,30 +192,14 @@ type Accept struct {
 func (a *Accept) String() string { return a.path }
 func (a *Accept) Type() string   { return "file" }
 
-// Tickets returns the entries for a job. One with other conditions than a target and its versions accepts nothing
-// there, but its claim of a fix still counts.
-func (a *Accept) Tickets() (all []tracking.Ticket) {
-	for _, t := range a.tickets {
-		if tolerableOnlyInARun(t) {
-			t.About = ""
-		}
-		if t.About != "" || t.Settles != "" {
-			all = append(all, t)
-		}
-	}
-	return all
-}
+// Tickets returns the entries.
+func (a *Accept) Tickets() []tracking.Ticket { return a.tickets }
 
-func tolerableOnlyInARun(t tracking.Ticket) bool { return t.Tolerates() && needsHistory(t.KnownBug) }
-
-// needsHistory reports whether the name and the version of a server cannot decide the conditions of a finding.
-func needsHistory(b history.KnownBug) bool {
-	return b.Library != "" || b.When != "" || b.AtMost != "" || b.AtMostEpisodes != ""
-}
+func (a *Accept) bugs() []history.KnownBug { return tracking.Bugs(a.tickets) }
 
 // isConditional reports whether a finding needs more than its signature to be accepted.
 func isConditional(b history.KnownBug) bool {
-	return b.Target+b.Since != "" || len(b.Fixed) > 0 || needsHistory(b)
+	return b.Settled || b.Target+b.Since+b.Library != "" || b.When != "" || b.AtMost+b.AtMostEpisodes != ""
 }
 
 func (a *Accept) Set(path string) error {
@@ -245,21 +227,5 @@ func (a *Accept) Set(path string) error {
 		}
 		a.tickets = append(a.tickets, t)
 	}
-
-	for _, t := range a.tickets {
-		t.Signatures = slices.DeleteFunc(slices.Clone(t.Signatures), func(signature string) bool {
-			return a.declaresGone(t.Target, signature)
-		})
-		if len(t.Signatures) > 0 {
-			a.findings = append(a.findings, t.KnownBug)
-		}
-	}
 	return nil
-}
-
-// declaresGone reports whether an entry says that a target no longer has a finding. That outweighs its old ticket.
-func (a *Accept) declaresGone(target, signature string) bool {
-	return slices.ContainsFunc(a.tickets, func(t tracking.Ticket) bool {
-		return !t.Tolerates() && (t.Target == "" || t.Target == target) && t.Causes(signature)
-	})
 }

@@ -43,9 +43,9 @@ func (f *Flags) Add(flags *pflag.FlagSet) {
 		"linearizability algorithm: "+cmdline.Join(checking.Engines())+"; auto picks the fastest exact one for each key")
 	flags.Var(&f.model, "consistency-model", "model that transactions must satisfy: "+cmdline.Join(serial.Models())+
 		" (default: the one that the history records, or "+string(serial.StrictSerializable)+")")
-	f.known = tolerateKnownBugs
+	f.known = nameKnownBugs
 	flags.Var(&f.known, "known-bugs", "how to treat upstream bugs that have no fix in the target's release series: "+
-		"tolerate (accept or avoid them), fail, or fail:ID,... for single bugs")
+		"name (avoid or name them), tolerate (also exit with 0), fail (provoke them), or fail:ID,... for single bugs")
 	flags.Var(&f.Accept, "accept", "YAML file of findings that do not fail a run, each with a signature and a reason")
 	flags.Var(&f.thresholds, "threshold",
 		"limits that the run must keep, such as 'failover.max<3s' or 'downtime{kill}.median<1s'")
@@ -83,7 +83,7 @@ func (f *Flags) Options(w io.Writer) checking.Options {
 		Progress: console.CheckProgress(w),
 
 		ConsistencyModel: serial.Model(f.model),
-		Accepted:         f.Accept.findings,
+		Accepted:         f.Accept.bugs(),
 		Thresholds:       f.thresholds,
 		FailOnKnownBugs:  f.known == failOnKnownBugs,
 		FailOnBugs:       f.known.ids(),

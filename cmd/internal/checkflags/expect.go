@@ -30,7 +30,7 @@ func (f *Flags) CheckExpectation(
 	var obstacles []string
 	for _, name := range names {
 		checker, _, _ := strings.Cut(name, "/")
-		accepted := slices.ContainsFunc(f.Accept.findings, func(b history.KnownBug) bool {
+		accepted := slices.ContainsFunc(f.Accept.bugs(), func(b history.KnownBug) bool {
 			return b.Causes(name) && !isConditional(b) && !slices.Contains(f.known.ids(), b.ID)
 		})
 		switch {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/suggest"
 	"github.com/sunder-dev/sunder/harness/history"
 )
@@ -14,6 +15,7 @@ import (
 type knownBugsFlag string
 
 const (
+	nameKnownBugs     knownBugsFlag = "name"
 	tolerateKnownBugs knownBugsFlag = "tolerate"
 	failOnKnownBugs   knownBugsFlag = "fail"
 )
@@ -24,8 +26,8 @@ func (k *knownBugsFlag) Type() string   { return "string" }
 func (k *knownBugsFlag) Set(text string) error {
 	value := knownBugsFlag(text)
 	namesBugs := value.ids() != nil && !slices.Contains(value.ids(), "")
-	if value != tolerateKnownBugs && value != failOnKnownBugs && !namesBugs {
-		return errors.New("use tolerate or fail, or name bugs as in fail:etcd#22209,etcd#13871")
+	if !slices.Contains([]knownBugsFlag{nameKnownBugs, tolerateKnownBugs, failOnKnownBugs}, value) && !namesBugs {
+		return errors.New("use name, tolerate or fail, or list bugs as in fail:etcd#22209,etcd#13871")
 	}
 	*k = value
 	return nil
@@ -44,7 +46,7 @@ func (k knownBugsFlag) ids() []string {
 // that was meant would stay tolerated, and look fixed.
 func (f *Flags) CheckKnownBugs(listed []history.KnownBug) error {
 	var known []string
-	for _, b := range slices.Concat(listed, f.Accept.findings) {
+	for _, b := range slices.Concat(listed, f.Accept.bugs()) {
 		known = append(known, b.Name())
 	}
 	for _, id := range f.known.ids() {
@@ -53,4 +55,17 @@ func (f *Flags) CheckKnownBugs(listed []history.KnownBug) error {
 		}
 	}
 	return nil
+}
+
+// ExitVerdict returns the verdict for the exit code of a single run. It leaves out what the user has accepted and, if
+// the user has asked for that, the known bugs of the target.
+func (f *Flags) ExitVerdict(results []checking.Result) checking.Verdict {
+	ofTarget := func(finding checking.Finding) bool { return finding.Known.Ref != "" }
+	results = slices.Clone(results)
+	for i, r := range results {
+		if f.known != nameKnownBugs || !slices.ContainsFunc(r.Tolerated, ofTarget) {
+			results[i] = r.Counted()
+		}
+	}
+	return checking.Worst(results)
 }

@@ -33,29 +33,20 @@ func (a *Accept) WarnOfMistakes(w io.Writer, all checkers.Registry) {
 	console.Warn(w, a.path, mistakes)
 }
 
-// WarnOfConditions names the entries that accept nothing in [Accept.Tickets].
-func (a *Accept) WarnOfConditions(w io.Writer) {
-	var warnings []string
-	for _, b := range a.tickets {
-		if tolerableOnlyInARun(b) {
-			warnings = append(warnings, fmt.Sprintf("%.200q has library, when or a bound, which only --accept applies; "+
-				"it still fails the job", b.Signatures[0]))
-		}
-	}
-	console.Warn(w, a.path, warnings)
-}
-
 // WarnOfMatches names the other accepted signatures that no finding has, because their variants may be misspelt. It
 // also names those that are too broad, and those whose conditions leave a finding out.
 func (a *Accept) WarnOfMatches(w io.Writer, all checkers.Registry, h *history.History, results []checking.Result) {
 	var counted, tolerated []checking.Finding
-	for _, r := range results {
+	for _, r := range checking.Counted(results) {
 		counted = append(counted, r.Findings...)
 		tolerated = append(tolerated, r.Tolerated...)
 	}
 	t, _ := h.Test()
 	var warnings []string
-	for _, accepted := range a.findings {
+	for _, accepted := range a.tickets {
+		if !accepted.Tolerates() {
+			continue
+		}
 		matches := func(f checking.Finding) bool {
 			return accepted.Causes(f.Signature) || slices.ContainsFunc(f.Formerly, accepted.Causes)
 		}

@@ -29,15 +29,16 @@ type Ended struct {
 	CPU time.Duration
 }
 
-// Says returns the verdict in the results of the run, and whether the exit code agrees with it. The exit code alone
-// is not enough, because a crash may end with the same code.
+// Says returns the verdict of the run apart from known bugs, and whether the exit code agrees with its results. The exit
+// code alone is not enough, because a crash may end with the same code.
 func (e Ended) Says() (v checking.Verdict, same bool) {
 	if e.Summary == nil {
 		return checking.Unknown, false
 	}
 	codes := map[checking.Verdict]int{checking.Valid: Valid, checking.Invalid: Invalid, checking.Unknown: Unknown}
-	code := codes[e.Summary.Verdict]
-	return e.Summary.Verdict, e.Code == code || e.Code == Interrupted && e.Summary.Verdict == checking.Invalid
+	v = e.Summary.Counted().Verdict
+	agrees := e.Code == codes[v] || e.Code == codes[e.Summary.Verdict] // that depends on --known-bugs
+	return v, agrees || e.Code == Interrupted && v == checking.Invalid
 }
 
 // OwnFlagsEnv tells a process that its command line is complete, so that it ignores sunder.yaml.

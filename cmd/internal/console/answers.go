@@ -10,7 +10,6 @@ import (
 	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
-	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -81,7 +80,7 @@ func (s Summary) answers() (answers, extras []Row) {
 		switch line.Label {
 		case "cluster":
 			cluster = append(cluster, row)
-		case notTested:
+		case notTested, reports.UnprovokedLabel:
 			omitted = append(omitted, row)
 		default:
 			answers = append(answers, row)
@@ -142,71 +141,12 @@ func (s Summary) excused() []Row {
 	return []Row{{"excused", "of each checker's items: " + strings.Join(shares, ", ")}}
 }
 
-// knownBugs names the known bugs that the run tolerated or avoided, and describes those that a violation may be, or
-// that seem to be fixed.
+// knownBugs describes the known bugs that a violation may be, or that seem to be fixed.
 func (s Summary) knownBugs() (rows []Row) {
-	const label = "known bugs"
-	if upstream := s.tolerated(false); upstream != nil {
-		rows = append(rows, Row{label, "tolerated " + strings.Join(upstream, ", ")})
-	}
-	if accepted := s.tolerated(true); accepted != nil {
-		rows = append(rows, Row{label, "tolerated by your accept file: " + strings.Join(accepted, ", ")})
-	}
-
-	t, _ := s.History.Test()
-	var avoided []string
-	for _, b := range t.KnownBugs {
-		name := b.Name() + remarks(b)
-		if b.Avoided != "" && !slices.Contains(avoided, name) {
-			avoided = append(avoided, name)
-		}
-	}
-	if avoided != nil {
-		rows = append(rows, Row{label, "avoided provoking " + strings.Join(avoided, ", ")})
-	}
-
-	ofAvoided := checkers.KnownBugs(s.History, nil)
 	for _, bug := range s.run().KnownBugs() {
-		if isTolerated := bug.Text != ""; !isTolerated && !slices.Contains(ofAvoided, bug.Label) {
-			rows = append(rows, Row{label, bug.Label})
-		}
+		rows = append(rows, Row{reports.KnownBugLabel, bug})
 	}
 	return rows
-}
-
-// remarks names a bug's library, unless the bug's name does, and says if it has not been seen in the run's release.
-func remarks(b history.KnownBug) (suffix string) {
-	if _, library, _ := strings.Cut(b.Library, "/"); !strings.HasPrefix(b.Name(), library) {
-		suffix = " in the library " + library
-	}
-	if b.AssumedIn != "" {
-		suffix += " (last seen in " + b.LastSeen + ")"
-	}
-	return suffix
-}
-
-// tolerated names the tolerated bugs that the user has accepted, or the others, each with its number of findings. An
-// accepted finding without an ID goes by its signature.
-func (s Summary) tolerated(accepted bool) (names []string) {
-	counts := map[string]int{}
-	for _, r := range s.Results {
-		for _, f := range r.Tolerated {
-			bug := cmp.Or(f.Known, &history.KnownBug{})
-			if isAccepted := bug.Ref == ""; isAccepted != accepted {
-				continue
-			}
-			name := cmp.Or(bug.Name(), f.Signature) + remarks(*bug)
-			if f.Unproved {
-				name += " without proof"
-			}
-			counts[name] += 1 + f.Repeats
-		}
-	}
-
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		names = append(names, name+times(counts[name]))
-	}
-	return names
 }
 
 // times returns a suffix for something that happened more than once.

@@ -29,12 +29,14 @@ func (s Summary) run() reports.Run { return reports.Run{History: s.History, Resu
 
 // Summary prints what a check has found. Print the verdict next, so that known bugs and its reason stand beside it.
 //
-// A valid run gets one screen of answers. Any other gets the checkers that did not pass, the story of a violation, and
-// the findings. A verbose summary lists all checkers, and so does that of a history that sunder did not record.
+// A run that is valid apart from known bugs gets one screen of answers. Any other gets the checkers that did not pass,
+// the story of a violation, and the findings. A verbose summary lists all checkers, and so does that of a history that
+// sunder did not record.
 func (p Printer) Summary(s Summary) {
 	overview := s.run().Overview()
 	listsAll := s.Verbose || overview == nil
-	if !listsAll && checking.Worst(s.Results) == checking.Valid {
+	counted := checking.Worst(checking.Counted(s.Results))
+	if !listsAll && counted == checking.Valid {
 		p.oneScreen(s)
 		return
 	}
@@ -62,7 +64,8 @@ func (p Printer) Summary(s Summary) {
 	fmt.Fprintln(p)
 
 	p.findings(s)
-	if checking.Worst(s.Results) == checking.Unknown {
+	if counted == checking.Unknown {
+		s.Results = checking.Counted(s.Results)
 		p.whyUnknown(s, listsAll)
 	}
 }
@@ -251,7 +254,7 @@ func (p Printer) timelines(s Summary) {
 	}
 }
 
-// findings lists the distinct findings by signature, and the known bugs that affect the verdict.
+// findings lists the distinct findings by signature, and the known bugs that they may be.
 func (p Printer) findings(s Summary) {
 	var signatures []string
 	counts := map[string]int{}
@@ -267,14 +270,12 @@ func (p Printer) findings(s Summary) {
 		p.Item("finding: ", signature+times(counts[signature]))
 	}
 
-	if !s.Verbose {
-		for _, row := range s.knownBugs() {
-			p.Item("known bug: ", row.Text)
-		}
-		return
+	bugs := s.run().KnownBugs()
+	if _, recorded := s.History.Test(); !recorded { // it has no overview
+		bugs = s.run().Summarize().KnownBugs
 	}
-	for _, bug := range s.run().KnownBugs() {
-		p.Item("known bug: ", strings.TrimSuffix(bug.Label+": "+bug.Text, ": "))
+	for _, bug := range bugs {
+		p.Item("known bug: ", bug)
 	}
 }
 

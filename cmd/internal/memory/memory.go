@@ -58,6 +58,8 @@ type state struct {
 	Nights  []night `json:"nights"` // oldest first
 	// Latest has, by the name of its job, the last result without its findings and its passed outcomes.
 	Latest map[string]reports.Suite `json:"latest"`
+	// Rates say how often each job has shown each signature, and so how much of it a ticket covers.
+	Rates []tracking.Rate `json:"rates,omitempty"`
 	// Sizes has the bytes of each stored run or night, by its directory.
 	Sizes map[string]int64 `json:"sizes"`
 	// Aliases has the other names that a job may give a class of test cases. Only a migration adds some.
@@ -230,6 +232,7 @@ func (s state) validate() error {
 func (m *Memory) Recall(dir, night string, classes map[string][]string) record.Background {
 	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
 	b.Rows = rowsOf(m.before(night))
+	b.Rates = m.Rates
 	anyJob := slices.Concat(slices.Collect(maps.Values(classes))...)
 	for _, r := range b.Rows {
 		for i := range r.Sources {
@@ -317,6 +320,9 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 	m.forgetFailures(n, r.Merged)
 	m.addNight(n, named)
 	m.addFindings(r.Night, m.relocated(r.Rows))
+	if r.Rates != nil {
+		m.Rates = r.Rates
+	}
 
 	// The state comes first, because the copies may fill the disk.
 	err := errors.Join(m.save(File), m.storeEvidence(dir, r.Rows), m.storeLedger(tried))

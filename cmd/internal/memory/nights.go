@@ -20,7 +20,7 @@ type night struct {
 	Started time.Time              `json:"started"`
 	Status  reports.Status         `json:"status"`
 	Counts  map[reports.Status]int `json:"counts"`
-	// Accepted counts the runs that have passed only because of a ticket.
+	// Accepted counts the runs that have passed only because of a known bug or a ticket.
 	Accepted int `json:"accepted,omitempty"`
 	// Cases has the worst status of each class of test cases.
 	Cases map[string]reports.Status `json:"cases,omitempty"`
@@ -38,9 +38,10 @@ func (n night) dir() string {
 func nightOf(s reports.Suite, searched record.Tally) night {
 	n := night{Name: s.Name, Started: s.Started, Status: s.Worst(), Cases: map[string]reports.Status{}}
 	n.Counts = map[reports.Status]int{
-		reports.Passed: searched.Valid, reports.Failed: searched.Invalid,
+		reports.Passed: searched.Valid + searched.Known, reports.Failed: searched.Invalid - searched.Known,
 		reports.Unknown: searched.Unknown, reports.Broken: searched.Errors,
 	}
+	n.Accepted = searched.Known
 	for _, status := range slices.Backward(reports.Statuses()) {
 		for _, o := range s.Outcomes {
 			if o.Status != status {
@@ -53,7 +54,7 @@ func nightOf(s reports.Suite, searched record.Tally) night {
 			if isCase || o.Part || searched.Runs() == 0 {
 				n.Counts[status]++
 			}
-			if isCase && status == reports.Passed && o.Signatures != "" {
+			if isCase && status == reports.Passed && o.Invalid() {
 				n.Accepted++
 			}
 		}

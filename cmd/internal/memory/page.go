@@ -220,7 +220,7 @@ func (p page) Troubled() *job {
 	return nil
 }
 
-// Colour returns the class of the header. It is green only if the last nights passed and no finding is open.
+// Colour returns the class of the header. It is green only if the page is calm, and the last nights had no violation.
 func (p page) Colour() string {
 	failed := func(j job) bool { return j.Last.Status == reports.Failed && !j.Superseded }
 	urgent := func(f reports.SuiteFinding) bool {
@@ -229,8 +229,20 @@ func (p page) Colour() string {
 	switch {
 	case slices.ContainsFunc(p.Jobs, failed), slices.ContainsFunc(p.Findings, urgent):
 		return "invalid"
-	case p.Troubled() != nil, len(p.Jobs) == 0, slices.ContainsFunc(p.Findings, reports.SuiteFinding.Open):
+	case !p.Calm() || p.Violated():
 		return "unknown"
 	}
 	return "valid"
+}
+
+// Calm reports whether the last nights passed, and no finding is open.
+func (p page) Calm() bool {
+	needsAttention := func(j job) bool { return j.Last.Status != reports.Passed && !j.Superseded }
+	open := slices.ContainsFunc(p.Findings, reports.SuiteFinding.Open)
+	return len(p.Jobs) > 0 && !slices.ContainsFunc(p.Jobs, needsAttention) && !open
+}
+
+// Violated reports whether a run of the last nights was invalid.
+func (p page) Violated() bool {
+	return slices.ContainsFunc(p.Jobs, func(j job) bool { return !j.Superseded && view.Violated(j.Suite) != "" })
 }

@@ -21,7 +21,16 @@ type Background struct {
 // apply returns the end of an attempt as it counts. If all its violations are accepted, that is the end which it has
 // without them, except that a checker may have stopped at one. The violations remain, so the run stays invalid.
 func (b Background) apply(a Attempt, e End) End {
-	counts := func(v Violation) bool { return b.Reason(e.Server, v) == "" }
+	for _, v := range e.KnownBugs {
+		if b.Settles(e.Server, v) && !slices.Contains(e.Signatures(), v.Signature) {
+			e.Violations = append(slices.Clip(e.Violations), v)
+			e.Status = reports.Failed
+			e.Reason = ""
+			e.Why = "The file of findings has settled " + v.Signature + ", but it is back. " + e.Why
+		}
+	}
+
+	counts := func(v Violation) bool { return b.Reason(e.Server, v, e.Violations...) == "" }
 	if e.Status != reports.Failed || e.Excused == nil || slices.ContainsFunc(e.Violations, counts) {
 		return e
 	}

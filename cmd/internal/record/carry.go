@@ -58,12 +58,11 @@ func (e End) mustBeReported(role Role) bool {
 	return role != Replay && e.Status == reports.Unknown && !e.harmless(role)
 }
 
-// harmless reports whether the reason for an unknown verdict casts no doubt on the server. A reproducer's dense faults
-// may make a known bug frequent, or let it stop a checker.
+// harmless reports whether the reason for an unknown verdict casts no doubt on the server. A repeat may end at
+// another finding.
 func (e End) harmless(role Role) bool {
 	tooLittle := e.Reason == "" || e.Reason == checking.TestedTooLittle || e.Reason == checking.BugMissed
-	knownBug := e.Reason == checking.TooFrequent || e.Reason == checking.StoppedAtFinding
-	return tooLittle || role == Repeat && knownBug
+	return tooLittle || role == Repeat && e.Reason == checking.StoppedAtFinding
 }
 
 // Troubled reports whether a repeat has hung or crashed, or could not be made.

@@ -133,7 +133,11 @@ func (p process) agrees() bool {
 func (r Results) judge(expect reports.Expectation) End {
 	s := r.Summary
 	end := End{Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
-	end.Outcome = reports.Outcome{Server: s.Target, Elapsed: s.Duration}
+	proved := slices.DeleteFunc(slices.Clone(s.Tolerated), func(name string) bool { return slices.Contains(s.Unproved, name) })
+	end.Outcome = reports.Outcome{Server: s.Target, Elapsed: s.Duration, Tolerated: strings.Join(proved, " ")}
+	if !expect.AllowsViolation() {
+		end.KnownBugs = r.describe(proved, true)
+	}
 	end.Status, end.Reason, end.Why = expect.Judge(s, r.Trouble)
 	if end.Status == reports.Unknown {
 		end.Reason = cmp.Or(end.Reason, checking.Undecided)
@@ -258,9 +262,9 @@ func (e *End) noteOptions(dir string, s reports.Summary) {
 	e.Settings = options
 }
 
-// violations returns at least one violation for an invalid run. A checker without signatures stands for its own.
-func (r Results) violations() (all []Violation) {
-	s := r.Summary
+// violations returns those that count, and at least one if any does. A checker without signatures stands for its own.
+func (r Results) violations() []Violation {
+	s := r.Summary.Counted()
 	if s.Verdict != checking.Invalid {
 		return nil
 	}
@@ -272,24 +276,7 @@ func (r Results) violations() (all []Violation) {
 		signatures = []string{s.Verdict.String()}
 	}
 
-	described := map[string]string{}
-	known := map[string]string{}
-	shownAt := map[string]time.Duration{}
-	for _, result := range r.Results {
-		for _, f := range result.Findings {
-			described[f.Signature] = cmp.Or(described[f.Signature], f.Anomaly.Why)
-			known[f.Signature] = cmp.Or(known[f.Signature], r.knownBugsOf(f))
-			shownAt[f.Signature] = cmp.Or(shownAt[f.Signature], f.At)
-		}
-	}
-	for _, signature := range signatures {
-		why := foreign.Clip(cmp.Or(described[signature], s.Why), maxWhy)
-		conditions := s.Conditions.Until(cmp.Or(shownAt[signature], s.Duration))
-		all = append(all, Violation{
-			Signature: signature, Why: why, KnownBug: known[signature], Formerly: s.Formerly[signature], Conditions: conditions,
-		})
-	}
-
+	all := r.describe(signatures, false)
 	if s.Found != nil {
 		checker, _, _ := strings.Cut(s.Found.Checker, ":")
 		if i := slices.IndexFunc(all, func(v Violation) bool { return strings.HasPrefix(v.Signature, checker+"/") }); i > 0 {
@@ -299,15 +286,38 @@ func (r Results) violations() (all []Violation) {
 	return all
 }
 
-// knownBugsOf returns the sentences with which a report names the target's bugs that a finding may be, or "".
-func (r Results) knownBugsOf(f checking.Finding) string {
-	if f.Known == nil || f.Known.Ref == "" {
-		return ""
+// describe returns a violation for each signature, from the findings that are tolerated, or from the others.
+func (r Results) describe(signatures []string, tolerated bool) (all []Violation) {
+	s, h := r.Summary, cmp.Or(r.history, &history.History{})
+	test, _ := h.Test()
+	for _, signature := range signatures {
+		v := Violation{Signature: signature, Formerly: s.Formerly[signature], Libraries: test.Libraries}
+		var shownAt time.Duration
+		for _, result := range r.Results {
+			for _, f := range result.Findings {
+				if f.Signature != signature || f.Tolerated != tolerated {
+					continue
+				}
+				shownAt = cmp.Or(shownAt, f.At)
+				v.Why = cmp.Or(v.Why, f.Anomaly.Why)
+				v.KnownBug = cmp.Or(v.KnownBug, knownBugsOf(h, f))
+				v.Circumstances = append(v.Circumstances, f.Circumstances)
+				v.Excess = v.Excess || f.Excess != ""
+				if tolerated && f.Known.Ref == "" {
+					v.Accepted = f.Known.About
+				}
+			}
+		}
+		v.Why = foreign.Clip(cmp.Or(v.Why, s.Why), maxWhy)
+		v.Conditions = s.Conditions.Until(cmp.Or(shownAt, s.Duration))
+		all = append(all, v)
 	}
-	h := cmp.Or(r.history, &history.History{})
-	ofRun := checkers.KnownBugs(h, nil)
-	sentences := checkers.KnownBugs(h, []checking.Result{{Findings: []checking.Finding{f}}})
-	sentences = slices.DeleteFunc(sentences, func(s string) bool { return slices.Contains(ofRun, s) })
+	return all
+}
+
+// knownBugsOf returns the sentences with which a report names the bugs that a finding may be, or "".
+func knownBugsOf(h *history.History, f checking.Finding) string {
+	sentences := checkers.KnownBugsOf(h, f)
 	for i, sentence := range sentences {
 		sentences[i] = prose.Capital(foreign.Clip(sentence, maxWhy)) + "."
 	}
@@ -339,9 +349,10 @@ func (p Plan) conclude(ctx context.Context, sys System, root string, a Attempt, 
 
 	ignored := history.KnownBug{Signatures: a.Ignored}
 	end.Violations = slices.DeleteFunc(end.Violations, func(v Violation) bool {
-		isIgnored := ignored.Causes(v.Signature) || v.Names().FormerlyListed(ignored.Causes)
-		// A sought one has shown although the job avoids that bug.
-		return isIgnored && !isSought(v) || v.Expected && (a.Role == Repeat || a.Role == Replay)
+		// The faults of a reproducer may trigger a bug that the job avoids, or make a known one frequent.
+		repeats := a.Role == Repeat || a.Role == Replay
+		isIgnored := ignored.Causes(v.Signature) || v.Names().FormerlyListed(ignored.Causes) || repeats && v.Excess
+		return isIgnored && !isSought(v) || v.Expected && repeats
 	})
 	a.End = &end
 	return a
@@ -362,6 +373,7 @@ func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 		rest := results.judge(reports.ExpectValid)
 		if rest.Status != reports.Failed {
 			rest.noteStops(results)
+			rest.KnownBugs = nil // these include the accepted ones
 			e.Excused = &rest
 			return
 		}
@@ -373,17 +385,12 @@ func (e *End) excuse(ctx context.Context, sys System, dir, trouble string) {
 	}
 }
 
-// noteStops notes the checkers that stopped at an accepted finding. If another one is unknown too, its reason counts,
-// because accepting the finding does not forgive that.
+// noteStops notes the checkers that stopped at an accepted finding.
 func (e *End) noteStops(r Results) {
 	e.Calls = r.Summary.OK + r.Summary.Fail + r.Summary.Info
 	for _, result := range r.Results {
 		if cmp.Or(result.Reason, result.Partial) == checking.StoppedAtFinding {
 			e.Stopped = append(e.Stopped, result.Checker)
-		}
-		if e.Reason == checking.StoppedAtFinding && result.Reason == checking.TestedTooLittle {
-			e.Reason = result.Reason
-			e.Why = fmt.Sprintf("%s: %s. Remedy: %s", result.Name(), result.Why, e.Reason.Remedy())
 		}
 	}
 }

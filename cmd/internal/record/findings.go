@@ -52,6 +52,7 @@ func (n *night) add(group *searches, j Job, a Attempt) {
 		run.Server = j.AssumedServer
 	}
 	run.Violations = slices.DeleteFunc(slices.Clone(e.Violations), func(v Violation) bool { return v.Expected })
+	run.Accepted = slices.DeleteFunc(slices.Clone(e.KnownBugs), func(v Violation) bool { return v.Accepted == "" })
 	if e.accepted {
 		run.Stopped = e.Excused.Stopped
 		run.Calls = e.Excused.Calls
@@ -130,11 +131,30 @@ func (n *night) track(r Record, result *Result) {
 	result.Series = strings.Join(tonight.Jobs, "+")
 
 	result.Rows = tonight.Track()
+	if result.Done && tonight.Reports && !result.Partial {
+		n.compareRates(tonight, result)
+	}
 	result.List(r.Background.Evidence)
 	for _, group := range slices.Backward(n.groups) {
 		result.Outcomes = slices.Insert(result.Outcomes, group.place, n.outcomesOf(group, result.Rows)...)
 	}
 	result.addRecovered()
+}
+
+// compareRates fails the night for each accepted bug that has become more frequent.
+func (n *night) compareRates(tonight tracking.Night, result *Result) {
+	rates, rises := tonight.Compare()
+	result.Rates = rates
+	for _, rise := range rises {
+		a := n.attempts[rise.Run.Number]
+		o := a.outcome(a.group.plan.extraCase(rise.Signature+" in "+rise.Target+" (more frequent)", FindingsClass))
+		o.Status = reports.Failed
+		o.Reason = ""
+		o.Why = rise.Why
+		o.Signatures = "" // no row may stand for it
+		result.Outcomes = append(result.Outcomes, o)
+		result.Rows.Reject(rise)
+	}
 }
 
 // List sets the findings that the outputs show. evidence is the directory of the remembered runs.

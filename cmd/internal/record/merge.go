@@ -169,7 +169,7 @@ func (d *Dir) Merge(ctx context.Context, parts []Part, more func() error, show f
 	merged.Background = d.recall(merged)
 	for _, p := range parts {
 		if d.Nights.Memory == nil {
-			merged.Background.Inherit(p.Background.Rows)
+			merged.Background.Inherit(p.Background.Known)
 		}
 	}
 

@@ -70,8 +70,6 @@ type rate struct {
 	signature string
 	// all has every run of the change. change and base have the pairs in which the base could have shown the signature.
 	all, change, base sample
-	// tooFrequent says that a run with it exceeded a bound, and unpairedExcess that such a run has no twin yet.
-	tooFrequent, unpairedExcess bool
 	// missingEvidence says why some paired run could have missed it.
 	missingEvidence string
 	// worst is the run of the change with the most episodes.
@@ -110,10 +108,6 @@ func ratesOf(jobs []Job) (rates []rate) {
 func (r *rate) add(a Attempt, paired *End) {
 	own := a.End.Counts[r.signature]
 	r.all.add(a.End, r.signature)
-	if own.Times > 0 && a.End.Reason == checking.TooFrequent {
-		r.tooFrequent = true
-		r.unpairedExcess = r.unpairedExcess || paired == nil
-	}
 	if own.Episodes > r.worst.End.Counts[r.signature].Episodes {
 		r.worst = a
 	}
@@ -162,7 +156,7 @@ func (j Job) Tolerated() (all, open []string) {
 		shards := max(1, j.Shards) // the merge compares them all, and the others have probably seen as much
 		r.all.Episodes *= shards
 		r.all.load *= time.Duration(shards)
-		if r.mayRise() || r.unpairedExcess {
+		if r.mayRise() {
 			open = append(open, r.signature)
 		}
 	}
@@ -190,7 +184,7 @@ func (s *searches) addRates(result *Result) {
 			o.Why = fmt.Sprintf("The change showed it %s, but runs of the base could have missed it: %s",
 				r.all, r.missingEvidence)
 			result.Outcomes = append(result.Outcomes, o)
-		case r.base.runs > 0 && (r.tooFrequent || r.mayRise()):
+		case r.base.runs > 0 && r.mayRise():
 			result.Warnings = append(result.Warnings, both+"; that is no significant rise")
 		}
 	}

@@ -187,6 +187,8 @@ type End struct {
 	Deployment string `json:"deployment,omitempty"`
 	// Violations begin with one of the checker that first had evidence.
 	Violations []Violation `json:"violations,omitempty"`
+	// KnownBugs are the violations that the run itself has identified as known or accepted bugs.
+	KnownBugs []Violation `json:"known_bugs,omitempty"`
 	// Exits describes the servers that exited by themselves, with their last lines.
 	Exits string `json:"exits,omitempty"`
 	// Caveats are the known bugs that the run tolerated or avoided, and what it did not check.

@@ -22,6 +22,8 @@ type Result struct {
 	Partial, FormerDefaults, Merged bool
 	// Rows has the findings as a memory keeps them.
 	Rows tracking.Rows
+	// Rates replaces those of a memory. It is nil if the night is not whole.
+	Rates []tracking.Rate
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
 	Inconclusive []reports.Outcome
 	// Tally counts the runs of the last search and its shards.

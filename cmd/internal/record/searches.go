@@ -90,6 +90,7 @@ func (e End) Without(inBase map[string]bool) End {
 		return e
 	}
 	e.Totals = whole.Totals
+	e.KnownBugs = whole.KnownBugs
 	e.Caveats = slices.Concat(whole.Caveats, shared)
 	e.inBase = shared
 	return e

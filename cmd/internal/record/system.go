@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/sunder-dev/sunder"
@@ -49,7 +48,7 @@ type Results struct {
 	Summary reports.Summary
 	Results []checking.Result
 
-	// history lists all known bugs, of which a finding has only the first. It may be nil.
+	// history lists the server's libraries and all known bugs, of which a finding has only the first. It may be nil.
 	history *history.History
 }
 
@@ -60,8 +59,7 @@ func readResults(dir string) (Results, error) {
 	}
 	r := Results{Trouble: stored.Trouble, Summary: stored.Summary, Results: stored.Results}
 
-	isKnown := func(f checking.Finding) bool { return f.Known != nil && f.Known.Ref != "" }
-	if slices.ContainsFunc(r.Results, func(c checking.Result) bool { return slices.ContainsFunc(c.Findings, isKnown) }) {
+	if len(r.Summary.Signatures) > 0 {
 		r.history, _, _ = history.ReadDir(dir) // a later check reports any damage
 	}
 	return r, nil

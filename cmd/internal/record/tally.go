@@ -17,6 +17,8 @@ const maxCaveats, maxCaveat = 20, 160
 // A Tally counts the runs of a search.
 type Tally struct {
 	Valid, Invalid, Unknown, Errors int
+	// Known counts those of the invalid runs that pass.
+	Known int
 	// Reasons counts the unknown runs.
 	Reasons map[checking.Reason]int
 	Caveats map[string]int
@@ -36,8 +38,9 @@ func (t *Tally) add(e End) {
 	case reports.NotRun:
 		return
 	case reports.Passed:
-		if e.accepted {
+		if e.accepted || e.Invalid() {
 			t.Invalid++
+			t.Known++
 		} else {
 			t.Valid++
 		}
@@ -62,7 +65,11 @@ func (t *Tally) add(e End) {
 }
 
 func (t Tally) String() string {
-	text := fmt.Sprintf("%d valid, %d invalid, %d unknown", t.Valid, t.Invalid, t.Unknown)
+	text := fmt.Sprintf("%d valid, %d invalid", t.Valid, t.Invalid)
+	if t.Known > 0 {
+		text += fmt.Sprintf(" (%d known or accepted)", t.Known)
+	}
+	text += fmt.Sprintf(", %d unknown", t.Unknown)
 	var reasons []string
 	for _, reason := range slices.Sorted(maps.Keys(t.Reasons)) {
 		reasons = append(reasons, fmt.Sprintf("%d %s", t.Reasons[reason], reason))

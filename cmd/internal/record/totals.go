@@ -35,7 +35,7 @@ func totalsOf(s reports.Summary, expect reports.Expectation, status reports.Stat
 	}
 
 	t := reports.Totals{Server: s.Totals.Server}
-	if others != nil && s.Bug == "" {
+	if len(others)+len(s.Tolerated) > 0 && s.Bug == "" {
 		t = *s.Totals
 	}
 	t.Controls = 1
@@ -72,6 +72,11 @@ func (all totals) addTotals(t reports.Totals) {
 	sum.Calls += t.Calls
 	addAnswers(&sum.Linearizable, t.Linearizable)
 	addAnswers(&sum.OneLeader, t.OneLeader)
+	addAnswers(&sum.Leases, t.Leases)
+	addAnswers(&sum.Watches, t.Watches)
+	sum.Invalid += t.Invalid
+	sum.KnownBugRuns = addCounts(sum.KnownBugRuns, t.KnownBugRuns)
+	sum.KnownBugTimes = addCounts(sum.KnownBugTimes, t.KnownBugTimes)
 	sum.Keys += t.Keys
 	sum.ConfirmedKeys += t.ConfirmedKeys
 	sum.Terms += t.Terms

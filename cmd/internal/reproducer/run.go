@@ -94,6 +94,9 @@ func Of(dir string, h *history.History, results []checking.Result, signature str
 
 // resultWith returns an invalid result with only the finding that [Of] describes.
 func resultWith(h *history.History, results []checking.Result, signature string) (first checking.Result, _ error) {
+	if counted := checking.Counted(results); signature == "" && checking.Worst(counted) == checking.Invalid {
+		results = counted
+	}
 	var all []string
 	at := func(f checking.Finding) time.Duration { return cmp.Or(f.At, history.Never) }
 	for _, result := range results {
@@ -146,8 +149,11 @@ func (r *Run) Seeded(flags Flags) Reproducer {
 	}
 	// Other bugs must not pass for this one. If it only has the same symptom, the run may need another one's trigger.
 	known := r.finding.Known
-	if known != nil && known.Identifiable() && flags["known-bugs"] == "fail" {
-		flags["known-bugs"] = "fail:" + known.Name()
+	switch {
+	case r.finding.Tolerated && known.Ref == "": // the tries must count it
+		flags = flags.with("accept", "")
+	case r.finding.Tolerated, known != nil && known.Identifiable() && flags["known-bugs"] == "fail":
+		flags = flags.with("known-bugs", "fail:"+known.Name())
 	}
 	if input := filepath.Join(r.Dir, ledger.InputFile); exists(input) { // the run may have been moved
 		flags["ledger"] = input

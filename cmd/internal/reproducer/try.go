@@ -214,7 +214,7 @@ func (r Reproducer) couldMiss(s reports.Summary) string {
 	if gap == nil && r.Schedule == nil {
 		gap = s.CouldMiss("", nil) // any random fault may matter
 	}
-	switch {
+	switch s = s.Counted(); {
 	case gap == nil:
 		return ""
 	case s.Verdict == checking.Unknown && !s.Missed:

@@ -24,7 +24,7 @@ func explain(run *score.Run, c score.Planned, results []checking.Result, h *hist
 	test, _ := h.Test()
 	mayBeOwn := func(f checking.Finding) bool { return !IsOtherCrash(c.Bug, f.Signature) }
 	otherCrash := false
-	for _, r := range results {
+	for _, r := range checking.Counted(results) {
 		switch {
 		case r.Verdict != checking.Invalid || r.Unrelated(test):
 		case !slices.ContainsFunc(r.Violations(h), mayBeOwn):

@@ -94,7 +94,7 @@ func isForgivable(run *reports.Summary) bool {
 	if run == nil || len(run.Exits) > 0 {
 		return false
 	}
-	onlyShortened := run.Verdict == checking.Valid && run.Shortened != ""
+	onlyShortened := run.Counted().Verdict == checking.Valid && run.Shortened != ""
 	return onlyShortened || run.Reason == checking.TestedTooLittle
 }
 

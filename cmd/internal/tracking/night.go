@@ -50,7 +50,7 @@ func (n *Night) index() (found Rows) {
 	for i := range n.Runs {
 		run := &n.Runs[i]
 		for _, v := range run.Violations {
-			h := Hit{Run: run, Violation: v, Fails: run.Unacceptable || n.Reason(run.Server, v) == ""}
+			h := Hit{Run: run, Violation: v, Fails: run.Unacceptable || n.Reason(run.Server, v, run.Violations...) == ""}
 			key := findingKey{TargetOf(run.Server), v.Signature}
 			earlier := n.hits[key]
 			if earlier == nil {
@@ -202,7 +202,8 @@ func (n *Night) applyTickets(r *Row) {
 	accepted := !t.isClaim() && !slices.ContainsFunc(n.hitsOf(*r), Hit.fails)
 	for _, f := range r.Findings {
 		for _, s := range r.Sources { // it must be accepted in every server that may still have it
-			accepted = accepted && (s.IsClean() || accepting(r.applicable(n.ticketsOf(*r, f)), s.Server).About != "")
+			covers := func(t Ticket) bool { return t.mayCover(s.Server) }
+			accepted = accepted && (s.IsClean() || slices.ContainsFunc(r.applicable(n.ticketsOf(*r, f)), covers))
 		}
 	}
 

@@ -38,6 +38,8 @@ type Run struct {
 	Build string
 	// Violations are the unexpected ones, accepted or not.
 	Violations []Violation
+	// Accepted are those that the run's own accept file has let pass. They get no rows.
+	Accepted []Violation
 	// Unacceptable says that no ticket can let it pass, as when its test case forbids a signature.
 	Unacceptable bool
 	// Judged says that it has passed, has a violation, or has only missed a planted bug.
@@ -70,6 +72,33 @@ type Violation struct {
 	Conditions *reports.Conditions `json:"had,omitempty"`
 	// Expected says that the test case allows it, so that it is no finding.
 	Expected bool `json:"expected,omitempty"`
+	// Circumstances has those of each finding with the signature, and Libraries the releases that the server contains.
+	Circumstances []history.Circumstances `json:"circumstances,omitempty"`
+	Libraries     map[string]string       `json:"libraries,omitempty"`
+	// Excess says that it is a known bug, which has exceeded its bounds.
+	Excess bool `json:"excess,omitempty"`
+	// Accepted is the reason that the run's own accept file gives for it.
+	Accepted string `json:"accepted,omitempty"`
+}
+
+// findings returns at least one finding. Without circumstances, it meets no precondition and no bound.
+func (v Violation) findings() []history.Violation {
+	all := make([]history.Violation, max(1, len(v.Circumstances)))
+	for i := range all {
+		all[i].Signatures = v.Names()
+	}
+	for i, c := range v.Circumstances {
+		all[i].Circumstances = c
+	}
+	return all
+}
+
+// times returns how often it showed.
+func (v Violation) times() (n int) {
+	for _, f := range v.findings() {
+		n += max(1, f.Times)
+	}
+	return n
 }
 
 // Names returns its signature, and the former ones.

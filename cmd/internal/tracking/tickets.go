@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
@@ -30,6 +31,12 @@ func (t Ticket) name() string { return cmp.Or(t.Claim, t.About) }
 
 func (t Ticket) isFor(target string) bool { return t.Target == "" || t.Target == target }
 
+// mayCover reports whether the ticket is for a server's release. That of a library shows only in a run.
+func (t Ticket) mayCover(server string) bool {
+	_, affected := t.For(history.Test{Target: server})
+	return affected || t.Library != ""
+}
+
 // lacksFix reports whether the ticket names the releases with a fix, and a server is an earlier one.
 func (t Ticket) lacksFix(server string) bool {
 	_, affected := history.KnownBug{Fixed: t.Fixed}.For(history.Test{Target: server})
@@ -43,37 +50,75 @@ type Known struct {
 	BuiltIn []string `json:"built_in,omitempty"`
 	// Rows are those of earlier nights.
 	Rows Rows `json:"rows,omitempty"`
+	// Rates say how often earlier nights have shown each signature.
+	Rates []Rate `json:"rates,omitempty"`
 }
 
-// Reason returns why a job passes despite a violation of a server, or "". Nothing else accepts a violation.
-func (k Known) Reason(server string, v Violation) string {
-	target := TargetOf(server)
-	tickets := k.listing(target, v.Names())
+// Bugs returns some tickets as a list for [history.MatchAll].
+func Bugs(tickets []Ticket) (list []history.KnownBug) {
+	for _, t := range tickets {
+		t.Tolerated = t.Tolerates() && t.About != ""
+		t.Settled = t.isClaim()
+		list = append(list, t.KnownBug)
+	}
+	return list
+}
+
+// match returns what some tickets say about each finding of a violation. ofRun may add the others of its run, because a
+// bound covers all that one checker has found.
+func match(tickets []Ticket, server string, v Violation, ofRun ...Violation) []history.Match {
+	found := v.findings()
+	own := len(found)
+	checker, _, _ := strings.Cut(v.Signature, "/")
+	for _, other := range ofRun {
+		if other.Signature != v.Signature && history.IsVariant(other.Signature, checker) {
+			found = append(found, other.findings()...)
+		}
+	}
+	return history.MatchAll(Bugs(tickets), history.Test{Target: server, Libraries: v.Libraries}, found)[:own]
+}
+
+// Reason returns why a job passes despite a violation of a server, or "". ofRun has all violations of its run.
+func (k Known) Reason(server string, v Violation, ofRun ...Violation) string {
+	tickets := k.listing(TargetOf(server), v.Names())
+	has := func(f Finding) bool { return v.Names().Has(f.Signature) }
 	for _, r := range k.Rows {
-		if r.Target == target && slices.ContainsFunc(r.Findings, func(f Finding) bool { return v.Names().Has(f.Signature) }) {
+		if r.Target == TargetOf(server) && slices.ContainsFunc(r.Findings, has) {
 			tickets = r.applicable(tickets)
 		}
 	}
-	return accepting(tickets, server).About
+
+	matches := match(tickets, server, v, ofRun...)
+	if slices.ContainsFunc(matches, func(m history.Match) bool { return !m.Passes() }) {
+		return ""
+	}
+	return matches[0].Bug.About
 }
 
-// listing returns the tickets that list a violation, those that name its target first.
-func (k Known) listing(target string, names history.Signatures) []Ticket {
-	naming := func(name string) (all []Ticket) {
-		for _, t := range k.Tickets {
-			if t.isFor(target) && t.Causes(name) {
-				all = append(all, t)
-			}
-		}
-		slices.SortStableFunc(all, func(a, b Ticket) int { return len(b.Target) - len(a.Target) })
-		return all
+// Settles reports whether a ticket says that a server no longer has a violation. That outweighs a known bug.
+func (k Known) Settles(server string, v Violation) bool {
+	b := match(k.listing(TargetOf(server), v.Names()), server, v)[0].Bug
+	return b != nil && b.Settled && !b.Tolerated
+}
+
+// listing returns the tickets that list a violation, or else all its former signatures. Those that name its target come
+// first.
+func (k Known) listing(target string, names history.Signatures) (all []Ticket) {
+	listed := func(name string) bool {
+		return slices.ContainsFunc(k.Tickets, func(t Ticket) bool { return t.isFor(target) && t.Causes(name) })
+	}
+	wanted := []string{names.Current}
+	if !listed(names.Current) && names.FormerlyListed(listed) {
+		wanted = names.Former
 	}
 
-	listed := func(name string) bool { return naming(name) != nil }
-	if !listed(names.Current) && names.FormerlyListed(listed) {
-		return naming(names.Former[0])
+	for _, t := range k.Tickets {
+		if t.isFor(target) && slices.ContainsFunc(wanted, t.Causes) {
+			all = append(all, t)
+		}
 	}
-	return naming(names.Current)
+	slices.SortStableFunc(all, func(a, b Ticket) int { return len(b.Target) - len(a.Target) })
+	return all
 }
 
 // applicable returns those of some tickets that still apply to the row.
@@ -84,21 +129,6 @@ func (r Row) applicable(tickets []Ticket) []Ticket {
 	return slices.DeleteFunc(slices.Clone(tickets), func(t Ticket) bool {
 		return isOutdated(t) || !t.isClaim() && (r.State.gone() || mayAllBeOld)
 	})
-}
-
-// accepting returns the ticket that accepts a bug in a server, or the zero value. A claim that the bug is gone
-// outweighs any other ticket.
-func accepting(tickets []Ticket, server string) (accepts Ticket) {
-	for _, t := range slices.Backward(tickets) {
-		_, affected := t.For(history.Test{Target: server})
-		if t.isClaim() && (!affected || !t.Tolerates()) {
-			return Ticket{}
-		}
-		if affected && t.About != "" {
-			accepts = t
-		}
-	}
-	return accepts
 }
 
 // ticketsOf returns the tickets that list a finding of a row, whether or not they still apply.
@@ -119,10 +149,13 @@ func (k Known) speaksFor(r Row, f Finding) Ticket {
 	return tickets[max(0, slices.IndexFunc(tickets, Ticket.isClaim))]
 }
 
-// Inherit adds those of some rows to which not all tickets apply, so that a merge without their memory accepts no more
-// than its shards did.
-func (k *Known) Inherit(rows Rows) {
-	for _, r := range rows {
+// Inherit adds the rates that a shard knew, and its rows to which not all tickets apply. A merge without their memory
+// then accepts no more than one with it.
+func (k *Known) Inherit(shard Known) {
+	if k.Rates == nil {
+		k.Rates = shard.Rates
+	}
+	for _, r := range shard.Rows {
 		if (r.State.gone() || r.Outdated != nil) && !k.Rows.Has(r.Target, r.Findings[0].Signature) {
 			k.Rows = append(k.Rows, r)
 		}
