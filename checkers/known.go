@@ -21,7 +21,8 @@ func KnownBugsOf(h *history.History, f checking.Finding) (sentences []string) {
 	case b == nil:
 		return nil
 	case f.Tolerated && b.Ref == "":
-		add("%s, which you have accepted: %s%s", f.Signature, prose.IfSet("%s, ", b.ID), b.About)
+		add("%s, which you have accepted: %s%s%s", f.Signature, prose.IfSet("%s, ", b.ID), b.About,
+			prose.IfSet("; it is still there in %s", b.AssumedIn))
 		return sentences
 	case f.Tolerated:
 		add("%s; upstream %s (%s%s)", b.About, upstreamState(*b), b.Name(), prose.IfSet(", in %s", b.Library))
@@ -35,7 +36,7 @@ func KnownBugsOf(h *history.History, f checking.Finding) (sentences []string) {
 	for _, b := range matching(f, t.KnownBugs) {
 		link := prose.IfSet("; see %s", b.Link)
 		switch {
-		case b.Settled:
+		case b.Settled && len(b.Fixed) == 0:
 			add("this is back, although your file of findings has settled it: %s", b.About)
 		case b.Identifiable():
 			add("this matches %s%s%s", b, prose.IfSet(": upgrade to %s or later", b.FixedIn), link)

@@ -1,6 +1,7 @@
 package checkers
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,6 +24,14 @@ func historyWithAlarms(t *testing.T, known []history.KnownBug, lines ...string) 
 	return h
 }
 
+// sentences returns what the results say about known bugs.
+func sentences(h *history.History, results []checking.Result) (all []string) {
+	for _, f := range results[0].Findings {
+		all = append(all, KnownBugsOf(h, f)...)
+	}
+	return all
+}
+
 func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	const (
 		oldLine, old   = `{"ts":"12:00","msg":"index 17 is out of range"}`, "log/panic/index-is-out-of-range"
@@ -34,8 +43,8 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 	narrow := fixed
 	narrow.Narrow = true
 	accepted.Ref = ""
-	avoided.Tolerated, avoided.Avoided, avoided.Narrow = false, "request", true
-	ofLibrary := avoided
+	avoided.Avoided = "request"
+	ofLibrary := tolerated
 	ofLibrary.Library = "example.com/raft"
 	for _, tt := range []struct {
 		name               string
@@ -45,32 +54,33 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 		counted, tolerated []string
 		says               string
 	}{
-		{"tolerated", tolerated, checking.Options{}, []string{oldLine, oldLine}, nil, []string{old}, "tolerated db#1 (it panics)"},
-		{"beside a new one", tolerated, checking.Options{}, []string{oldLine, newLine}, []string{other}, []string{old}, "tolerated db#1"},
+		{"tolerated", tolerated, checking.Options{}, []string{oldLine, oldLine}, nil, []string{old}, "it panics; upstream has this bug (db#1)"},
+		{"beside a new one", tolerated, checking.Options{}, []string{oldLine, newLine}, []string{other}, []string{old}, "upstream has"},
 		{"asked to fail", tolerated, checking.Options{FailOnKnownBugs: true}, []string{oldLine, newLine}, []string{old, other}, nil,
 			"this matches db#1"},
 		{"fixed", fixed, checking.Options{}, []string{oldLine}, []string{old}, nil, "upgrade to v1.2.3 or later"},
 		{"a broad signature", fixed, checking.Options{}, []string{oldLine}, []string{old}, nil,
 			"this has the same symptom as db#1 (it panics), but may have another cause"},
 		{"a narrow one", narrow, checking.Options{}, []string{oldLine}, []string{old}, nil, "this matches db#1"},
-		{"avoided", avoided, checking.Options{}, []string{oldLine}, []string{old}, nil, "avoided db#1"},
-		{"avoided in a library", ofLibrary, checking.Options{}, []string{oldLine}, []string{old}, nil,
-			"avoided db#1 (it panics), a bug of the library example.com/raft"},
+		{"avoided", avoided, checking.Options{}, []string{oldLine}, nil, []string{old}, "upstream has"},
+		{"in a library", ofLibrary, checking.Options{}, []string{oldLine}, nil, []string{old}, "(db#1, in example.com/raft)"},
 		{"accepted in the run", accepted, checking.Options{FailOnKnownBugs: true}, []string{oldLine}, nil, []string{old},
-			"tolerated an accepted finding (it panics)"},
+			old + ", which you have accepted: it panics"},
 		{"accepted later", fixed, checking.Options{Accepted: []history.KnownBug{accepted}}, []string{oldLine}, nil, []string{old},
-			"tolerated an accepted finding"},
+			"which you have accepted"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			h := historyWithAlarms(t, []history.KnownBug{tt.known}, tt.lines...)
 			results, err := Default().Run(t.Context(), h, []string{"log"}, tt.options)
 			require.NoError(t, err)
-			r := results[0]
+			require.Equal(t, checking.Invalid, results[0].Verdict)
+			require.Equal(t, slices.Concat(tt.counted, tt.tolerated), checktest.Signatures(results[0].Findings))
+			r := results[0].Counted()
 			require.Equal(t, tt.counted, checktest.Signatures(r.Findings))
 			require.Equal(t, tt.tolerated, checktest.Signatures(r.Tolerated))
 			require.Equal(t, map[bool]checking.Verdict{true: checking.Valid, false: checking.Invalid}[tt.counted == nil], r.Verdict, r.Why)
-			require.Len(t, KnownBugs(h, results), 1)
-			require.Contains(t, KnownBugs(h, results)[0], tt.says)
+			require.Len(t, sentences(h, results), 1)
+			require.Contains(t, sentences(h, results)[0], tt.says)
 		})
 	}
 }
@@ -82,10 +92,10 @@ func TestABugIsNamedWithItsLink(t *testing.T) {
 	f.Known = &ofNew
 	h := historyWithAlarms(t, []history.KnownBug{ofNew, ofOld})
 	require.Equal(t, []string{"this has the same symptom as db#1 (new), but may have another cause; see https://example.com/1"},
-		KnownBugs(h, []checking.Result{{Findings: []checking.Finding{f}}}))
+		KnownBugsOf(h, f))
 }
 
-// A checker that stops at its first violation cannot vouch for the rest.
+// A checker that stops at its first violation says that it cannot vouch for the rest.
 func TestAToleratedFindingThatEndsTheCheck(t *testing.T) {
 	h := checktest.HistoryOf(t, checktest.Write("k", 1, 0, 1), checktest.Write("k", 2, 2, 3), checktest.Read("k", "1", 4, 5), checktest.Read("k", "2", 6, 7))
 	results, err := Default().Run(t.Context(), h, []string{"linear"}, checking.Options{})
@@ -95,7 +105,9 @@ func TestAToleratedFindingThatEndsTheCheck(t *testing.T) {
 
 	results, err = Default().Run(t.Context(), h, []string{"linear"}, checking.Options{Accepted: []history.KnownBug{accept}})
 	require.NoError(t, err)
-	require.Equal(t, checking.Unknown, results[0].Verdict)
+	require.Equal(t, checking.Invalid, results[0].Verdict)
+	require.Equal(t, checking.Valid, results[0].Counted().Verdict)
+	require.Equal(t, checking.StoppedAtFinding, results[0].Counted().Partial)
 	require.Equal(t, accept.Signatures, checktest.Signatures(results[0].Tolerated))
 }
 
@@ -107,18 +119,18 @@ func TestLimitsOfTolerance(t *testing.T) {
 		want    checking.Verdict
 		says    string
 	}{
-		"at the bound":     {history.KnownBug{AtMost: "3"}, checking.Options{}, checking.Valid, "tolerated db#1"},
-		"beyond the bound": {history.KnownBug{AtMost: "2"}, checking.Options{}, checking.Unknown, "showed 3 times"},
+		"at the bound":     {history.KnownBug{AtMost: "3"}, checking.Options{}, checking.Valid, "upstream has this bug"},
+		"beyond the bound": {history.KnownBug{AtMost: "2"}, checking.Options{}, checking.Invalid, "showed 3 times"},
 		"one episode":      {history.KnownBug{AtMostEpisodes: "1"}, checking.Options{}, checking.Valid, ""},
-		"no fault for it":  {history.KnownBug{AtMostEpisodes: "50%"}, checking.Options{}, checking.Unknown, "1 episode"},
-		"a broken bound":   {history.KnownBug{AtMost: "few"}, checking.Options{}, checking.Unknown, "cannot be read"},
+		"no fault for it":  {history.KnownBug{AtMostEpisodes: "50%"}, checking.Options{}, checking.Invalid, "1 episode"},
+		"a broken bound":   {history.KnownBug{AtMost: "few"}, checking.Options{}, checking.Invalid, "cannot be read"},
 		"named":            {history.KnownBug{}, checking.Options{FailOnBugs: []string{"db#1"}}, checking.Invalid, "matches db#1"},
 		"another is named": {history.KnownBug{}, checking.Options{FailOnBugs: []string{"db#2"}}, checking.Valid, ""},
 		"no precondition":  {history.KnownBug{When: precondition.SecondSnapshot}, checking.Options{}, checking.Invalid, ""},
 		"an unknown one":   {history.KnownBug{When: "any-fault"}, checking.Options{}, checking.Invalid, ""},
 		"a later release": {
 			history.KnownBug{LastSeen: "v1.0.0", AssumedIn: "v1.1.0"}, checking.Options{}, checking.Valid,
-			"last seen in v1.0.0 and may be fixed in v1.1.0",
+			"upstream still has this bug in v1.1.0",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -126,9 +138,9 @@ func TestLimitsOfTolerance(t *testing.T) {
 			h := historyWithAlarms(t, []history.KnownBug{tt.bug}, line, line, line)
 			results, err := Default().Run(t.Context(), h, []string{"log"}, tt.options)
 			require.NoError(t, err)
-			require.Equal(t, tt.want, results[0].Verdict, results[0].Why)
-			require.Equal(t, tt.want == checking.Unknown, results[0].Reason == checking.TooFrequent)
-			require.Contains(t, results[0].Why+strings.Join(KnownBugs(h, results), ""), tt.says)
+			require.Equal(t, checking.Invalid, results[0].Verdict)
+			require.Equal(t, tt.want, results[0].Counted().Verdict, results[0].Why)
+			require.Contains(t, strings.Join(sentences(h, results), ""), tt.says)
 		})
 	}
 }
@@ -163,7 +175,7 @@ func TestEachRepeatNeedsThePrecondition(t *testing.T) {
 		}
 		results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{Accepted: []history.KnownBug{accepted}})
 		require.NoError(t, err)
-		require.Equal(t, want, results[0].Verdict, second)
+		require.Equal(t, want, results[0].Counted().Verdict, second)
 	}
 }
 
@@ -174,20 +186,20 @@ func TestABugThatSeemsFixed(t *testing.T) {
 	r := checking.Result{AnsweredRightly: []string{signature}}
 	require.Equal(t, []string{
 		"db#1 (it sorts late) seems to be fixed: the server answered such requests rightly; --known-bugs fail:db#1 reports its return",
-	}, KnownBugs(h, []checking.Result{r}))
+	}, SeemFixed(h, []checking.Result{r}))
 
 	r.Tolerated = []checking.Finding{{Signature: signature, Known: &bug}}
-	require.Equal(t, []string{"tolerated db#1 (it sorts late)"}, KnownBugs(h, []checking.Result{r}))
+	require.Empty(t, SeemFixed(h, []checking.Result{r}))
 }
 
 func TestASampleOfCrashesCannotMeetABound(t *testing.T) {
-	for bound, want := range map[history.Bound]checking.Verdict{"": checking.Valid, "25": checking.Unknown} {
+	for bound, want := range map[history.Bound]checking.Verdict{"": checking.Valid, "25": checking.Invalid} {
 		bug := history.KnownBug{Signatures: []string{"log/panic/panic-oh"}, AtMost: bound, Tolerated: true}
 		h := historyWithAlarms(t, []history.KnownBug{bug}, "panic: oh")
 		checktest.AddNote(t, h, 2, history.Observer, history.FGap, "n1", history.Gap{In: history.GapInAlarms, Why: "sampled", Expected: true})
 		results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{})
 		require.NoError(t, err)
-		require.Equal(t, want, results[0].Verdict, results[0].Why)
+		require.Equal(t, want, results[0].Counted().Verdict, results[0].Why)
 	}
 }
 
@@ -206,7 +218,7 @@ func TestFormerSignaturesPassWhatTheyPassed(t *testing.T) {
 		}
 		results, err := Default().Run(t.Context(), h, []string{"log"}, o)
 		require.NoError(t, err)
-		require.Equal(t, counted, checktest.Signatures(results[0].Findings))
+		require.Equal(t, counted, checktest.Signatures(results[0].Counted().Findings))
 	}
 }
 
@@ -217,14 +229,12 @@ func TestAnAvoidedBugIsNamedByItsSymptom(t *testing.T) {
 	h := historyWithAlarms(t, []history.KnownBug{avoided}, "panic: nil map at 0x4f")
 	results, err := Default().Run(t.Context(), h, []string{"log"}, checking.Options{})
 	require.NoError(t, err)
-	require.Equal(t, checking.Invalid, results[0].Verdict)
-	require.Equal(t, []string{
-		"this has the same symptom as db#1 (it panics), but may have another cause",
-		"avoided db#1 (it panics)",
-	}, KnownBugs(h, results))
+	require.Equal(t, checking.Invalid, results[0].Counted().Verdict)
+	require.Equal(t, []string{"this has the same symptom as db#1 (it panics), but may have another cause"}, sentences(h, results))
+	require.Equal(t, []string{"it panics (db#1)"}, Unprovoked(h))
 
 	accepted := history.KnownBug{About: "our ticket", Signatures: []string{signature}, Tolerated: true}
 	results, err = Default().Run(t.Context(), h, []string{"log"}, checking.Options{Accepted: []history.KnownBug{accepted}})
 	require.NoError(t, err)
-	require.Equal(t, checking.Valid, results[0].Verdict)
+	require.Equal(t, checking.Valid, results[0].Counted().Verdict)
 }

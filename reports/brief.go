@@ -117,7 +117,7 @@ func (r Run) briefWrites() string {
 	}
 	text := "reads found no acknowledged write lost"
 	if exceptions {
-		text += ", apart from known bugs and excused cases"
+		text += ", apart from excused cases"
 	}
 	if !mayHaveCrashed(r.History.Notes()) {
 		return text + ", but no node crashed, so durability was not tested"

@@ -49,14 +49,6 @@ func TestWhoseSettings(t *testing.T) {
 	}
 }
 
-func TestAToleratedBugIsListedOnce(t *testing.T) {
-	bug := &history.KnownBug{Ref: "db#1", About: "trivia"}
-	r := Run{History: oneWrite(t), Results: []checking.Result{{Checker: "kv", Verdict: checking.Valid,
-		Tolerated: []checking.Finding{{Signature: "kv/a", Known: bug}, {Signature: "kv/b", Known: bug, Repeats: 1}}}}}
-	require.Equal(t, []Line{{"tolerated db#1 (trivia)", "kv/a (once), kv/b (2 times)"}}, r.KnownBugs())
-	require.Equal(t, "No violation was found, apart from known bugs.", r.Summarize().Why)
-}
-
 func TestCrashesAndPartitionsAreAlwaysNamed(t *testing.T) {
 	var faults []history.Fault
 	for family := range strings.FieldsSeq("a a b b c c d d e e f") {

@@ -58,8 +58,9 @@ func (r Run) about(subjects ...checking.Subject) (results []checking.Result) {
 		own.Tolerated = slices.DeleteFunc(slices.Clone(result.Tolerated), unrelated)
 
 		switch hasOthers := len(result.Findings)+len(result.Tolerated) > 0; {
-		case len(own.Findings) > 0:
-		case len(own.Tolerated) > 0: // but not proved
+		case len(own.Findings) > 0, slices.ContainsFunc(own.Tolerated, func(f checking.Finding) bool { return !f.Unproved }):
+			own.Verdict = checking.Invalid
+		case len(own.Tolerated) > 0:
 			own.Verdict = checking.Unknown
 		case result.Unchecked || !slices.Contains(subjects, result.Subject):
 			continue

@@ -39,24 +39,56 @@ func TestTransfersAreNoFailures(t *testing.T) {
 	require.Equal(t, "1 confirmed: 1 kill; 1 more only acknowledged", briefFaults(history.Test{}, faults))
 }
 
-func TestTheLineOnLinearizabilityNamesBugsAndKeys(t *testing.T) {
-	tolerating := func(id, anomaly string) checking.Result {
-		f := checking.Finding{Signature: "kv/a", Anomaly: checking.Anomaly{Name: anomaly}}
-		f.Known = &history.KnownBug{ID: id}
-		return checking.Result{Verdict: checking.Valid, Tolerated: []checking.Finding{f, f}}
-	}
-	proving := func(confirmed bool) checking.Result {
+func TestTheLineOnLinearizabilityNamesKeys(t *testing.T) {
+	for want, confirmed := range map[string]bool{"NO (found by kv); Porcupine also rejected key a": true, "NO (found by kv)": false} {
 		proof := checking.Timeline{Key: "a", Confirmed: confirmed, Ops: []checking.TimelineOp{{}}}
-		return checking.Result{Verdict: checking.Invalid, Attach: checking.Attach(checking.KindTimeline, proof)}
-	}
-	for want, result := range map[string]checking.Result{
-		"yes (checked by kv); known API bugs tolerated: db#1": tolerating("db#1", checking.WrongAnswer),
-		"yes, except for the known bug db#2 (checked by kv)":  tolerating("db#2", checking.StaleRead),
-		"yes, except for the accepted kv/a (checked by kv)":   tolerating("", checking.WrongAnswer),
-		"NO (found by kv); Porcupine also rejected key a":     proving(true),
-		"NO (found by kv)": proving(false),
-	} {
-		result.Checker, result.Subject = "kv", checking.Linearizability
+		result := checking.Result{
+			Checker: "kv", Subject: checking.Linearizability, Verdict: checking.Invalid,
+			Attach: checking.Attach(checking.KindTimeline, proof),
+		}
 		require.Equal(t, want, Run{Results: []checking.Result{result}}.linearizable())
+	}
+}
+
+func TestEachPropertyHasItsOwnAnswer(t *testing.T) {
+	bug := &history.KnownBug{Ref: "db#1", About: "a lease ends early"}
+	early := checking.Finding{Signature: "kv/a", Subject: checking.LeasesAndLocks, Known: bug, Tolerated: true, Repeats: 2}
+	wrong, unproved := early, early
+	wrong.Subject = ""
+	unproved.Unproved = true
+	kv := func(f checking.Finding, partial checking.Reason) checking.Result {
+		r := checking.Result{Checker: "kv", Subject: checking.Linearizability, Partial: partial}
+		r.Tolerated = []checking.Finding{f}
+		r.Rest = &checking.Rest{Verdict: checking.Valid}
+		if !f.Unproved {
+			r.Verdict = checking.Invalid
+			r.Findings = r.Tolerated
+		}
+		return r
+	}
+
+	for name, c := range map[string]struct {
+		kv             checking.Result
+		linear, leases Answers
+		verdict        checking.Verdict
+	}{
+		"a lease ends early":  {kv(early, ""), Answers{Yes: 1}, Answers{No: 1}, checking.Invalid},
+		"and ends the check":  {kv(early, checking.StoppedAtFinding), Answers{Unknown: 1}, Answers{No: 1}, checking.Invalid},
+		"but is not proved":   {kv(unproved, ""), Answers{Yes: 1}, Answers{Unknown: 1}, checking.Unknown},
+		"an answer was wrong": {kv(wrong, ""), Answers{No: 1}, Answers{Yes: 1}, checking.Invalid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lease := checking.Result{Checker: "lease", Subject: checking.LeasesAndLocks, Verdict: checking.Valid}
+			s := Run{History: oneWrite(t), Results: []checking.Result{c.kv, lease}}.Summarize()
+			require.Equal(t, c.linear, s.Totals.Linearizable)
+			require.Equal(t, c.leases, s.Totals.Leases)
+			require.Equal(t, c.verdict, s.Verdict)
+			require.Contains(t, s.Why, "a lease ends early; upstream has this bug (db#1)")
+			require.Contains(t, s.Why, "3 times")
+
+			status, _, why := ExpectValid.Judge(s, "")
+			require.Equal(t, Passed, status)
+			require.Equal(t, s.Why, why)
+		})
 	}
 }

@@ -28,7 +28,7 @@ func TestARunCountsAsYesOnlyIfItDecidedAndTestedEnough(t *testing.T) {
 		want    Answers
 	}{
 		"valid":              {results: []checking.Result{linear}, want: Answers{Yes: 1}},
-		"a bug of the API":   {results: []checking.Result{tolerant}, want: Answers{Yes: 1, Tolerated: 1}},
+		"a bug of the API":   {results: []checking.Result{tolerant}, want: Answers{No: 1}},
 		"a known stale read": {results: []checking.Result{stale}, want: Answers{No: 1}},
 		"one of two fails":   {results: []checking.Result{linear, result(checking.Linearizability, checking.Invalid)}, want: Answers{No: 1}},
 		"undecided":          {results: []checking.Result{linear, result(checking.Linearizability, checking.Unknown)}, want: Answers{Unknown: 1}},

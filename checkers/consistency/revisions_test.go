@@ -187,8 +187,10 @@ func TestToleratedExpiryInHandover(t *testing.T) {
 		results, err := checktest.BuiltIn().Run(t.Context(), h, []string{"kv"},
 			checking.Options{Accepted: []history.KnownBug{{Signatures: []string{signature}, Tolerated: true}}})
 		require.NoError(t, err)
-		require.Equal(t, c.verdict, results[0].Verdict, "%s: %s", name, results[0].Why)
-		require.Equal(t, c.counted, checktest.Signatures(results[0].Findings), name)
+		require.Equal(t, checking.Invalid, results[0].Verdict, name)
+		require.Equal(t, checking.LeasesAndLocks, results[0].Tolerated[0].Subject, name)
+		require.Equal(t, c.verdict, results[0].Counted().Verdict, "%s: %s", name, results[0].Why)
+		require.Equal(t, c.counted, checktest.Signatures(results[0].Counted().Findings), name)
 		require.Equal(t, []string{signature}, checktest.Signatures(results[0].Tolerated), name)
 	}
 }

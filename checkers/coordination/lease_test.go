@@ -421,7 +421,7 @@ func TestLeaseListsDistinctFindings(t *testing.T) {
 	results, err := checktest.BuiltIn().Run(t.Context(), h, []string{"lease"}, checking.Options{Accepted: []history.KnownBug{early}})
 	require.NoError(t, err)
 	require.Equal(t, checking.Invalid, results[0].Verdict)
-	require.Equal(t, []string{"lease/broken-lease/came-back"}, checktest.Signatures(results[0].Findings))
+	require.Equal(t, []string{"lease/broken-lease/came-back"}, checktest.Signatures(results[0].Counted().Findings))
 	require.Equal(t, early.Signatures, checktest.Signatures(results[0].Tolerated))
 	require.Equal(t, 1, results[0].Tolerated[0].Repeats)
 }

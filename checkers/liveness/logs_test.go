@@ -126,7 +126,7 @@ func TestPanicsWithoutTheirPrecondition(t *testing.T) {
 			checktest.AddNote(t, h, 10, history.Observer, history.FAlarm, node, history.Alarm{What: "panic (" + variant + ")", Line: "panic: oh"})
 			results, err := checktest.BuiltIn().Run(t.Context(), h, []string{"log"}, checking.Options{})
 			require.NoError(t, err)
-			require.Equal(t, want, checking.Worst(results), "%s at %s", variant, node)
+			require.Equal(t, want, results[0].Counted().Verdict, "%s at %s", variant, node)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestCrashesAreNamedByTheirPlace(t *testing.T) {
 
 	for accepted, counted := range map[string][]string{"log/panic/x": {inGet, inRenew}, inGet: {inRenew}, former: nil} {
 		o := checking.Options{Accepted: []history.KnownBug{{Signatures: []string{accepted}, Tolerated: true}}}
-		require.Equal(t, counted, checktest.Signatures(o.Judge(t.Context(), "log", logs{}, h).Findings), accepted)
+		require.Equal(t, counted, checktest.Signatures(o.Judge(t.Context(), "log", logs{}, h).Counted().Findings), accepted)
 		require.Len(t, unexplainedExits(o, h, excuse.For(h)), len(counted), accepted)
 	}
 }

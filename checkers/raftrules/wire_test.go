@@ -11,6 +11,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/checktest"
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -551,5 +552,36 @@ func TestEachRaftGroupHasItsOwnTerms(t *testing.T) {
 		require.Equal(t, c.want, r.Status(), name)
 		doubleLeader := func(f checking.Finding) bool { return f.Anomaly.Name == checking.DoubleLeader }
 		require.Equal(t, c.want == "invalid", slices.ContainsFunc(r.Findings, doubleLeader), name)
+	}
+}
+
+// n1 leads term 2 and n3 term 3, and two copies of entry 4 of term 3 differ.
+func TestOnlyADeposedLeadersOwnEntryHasThePrecondition(t *testing.T) {
+	successors := history.Entry{Index: 4, Term: 3, PrevTerm: 2, Sum: 1}
+	for name, c := range map[string]struct {
+		from  string
+		term  uint64
+		entry history.Entry
+		want  history.Precondition
+	}{
+		"created when deposed":  {"n1", 2, history.Entry{Index: 4, Term: 3, PrevTerm: 2, Sum: 2}, precondition.EntryOfLaterTerm},
+		"changed by its leader": {"n3", 3, history.Entry{Index: 4, Term: 3, PrevTerm: 2, Sum: 2}, ""},
+		"spread in a next term": {"n1", 4, history.Entry{Index: 4, Term: 3, PrevTerm: 2, Sum: 2}, ""},
+		"another predecessor":   {"n1", 2, history.Entry{Index: 4, Term: 3, PrevTerm: 1, Sum: 1}, ""},
+	} {
+		for _, successorFirst := range []bool{true, false} {
+			w := newTapHistory(t, fullTap)
+			w.elect("n1", "n2", 2, 3, 1)
+			w.elect("n3", "n2", 3, 3, 1)
+			if successorFirst {
+				w.entry("n3", 3, successors)
+			}
+			w.entry(c.from, c.term, c.entry)
+			w.entry("n3", 3, successors)
+
+			diverged := slices.DeleteFunc(w.check().Findings, func(f checking.Finding) bool { return f.Signature != "wire/diverged-log" })
+			require.Len(t, diverged, 1, name)
+			require.Equal(t, c.want, diverged[0].Precondition, name)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -310,11 +311,22 @@ func (r *raftRules) checkLogMatching(m wireNote) {
 		if other.Sum == e.Sum {
 			how = fmt.Sprintf("predecessors of terms %d and %d", other.PrevTerm, e.PrevTerm)
 		}
-		r.report(checking.DivergedLog, "", fmt.Sprintf("entry %d of term %d was sent with %s, by %s at %s and by %s at %s",
-			e.Index,
-			e.Term, how, prose.Quote(first.Node), prose.Seconds(first.What.Sent), prose.Quote(m.Node),
-			prose.Seconds(m.What.Sent)), m, first)
+		why := fmt.Sprintf("entry %d of term %d was sent with %s, by %s at %s and by %s at %s", e.Index, e.Term, how,
+			prose.Quote(first.Node), prose.Seconds(first.What.Sent), prose.Quote(m.Node), prose.Seconds(m.What.Sent))
+		v := messageViolation(checking.DivergedLog, "", why, m, first)
+		if createdWhenDeposed(m, first) || createdWhenDeposed(first, m) {
+			v.Findings[0].Precondition = precondition.EntryOfLaterTerm
+		}
+		r.found = checkutil.Group(r.found, v)
 	}
+}
+
+// createdWhenDeposed reports whether a leader has sent an entry of a later term than its own, with other contents than
+// that term's leader gave it. A later term alone proves nothing: a deposed leader may pass on its successor's entries.
+func createdWhenDeposed(deposed, successor wireNote) bool {
+	entry := deposed.What.Entry
+	return deposed.What.Term < entry.Term && successor.What.Term == entry.Term && deposed.Node != successor.Node &&
+		entry.Sum != successor.What.Entry.Sum
 }
 
 // checkCommit checks the commit index of an append. A leader may raise it only to an entry of its own term that a

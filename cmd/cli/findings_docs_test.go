@@ -108,7 +108,7 @@ func TestBugsThatAreOnlyNamed(t *testing.T) {
 		})
 		require.GreaterOrEqual(t, i, 0, c)
 		found := checking.Result{Findings: []checking.Finding{{Signature: c.signature, Known: &bugs[i]}}}
-		assert.Contains(t, checkers.KnownBugs(&history.History{}, []checking.Result{found})[0], "same symptom as "+c.want)
+		assert.Contains(t, checkers.KnownBugsOf(&history.History{}, found.Findings[0])[0], "same symptom as "+c.want)
 		assert.Empty(t, bugs[i].Symptom, c.want)
 	}
 }

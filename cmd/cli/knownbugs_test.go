@@ -32,17 +32,17 @@ func TestAcceptedFindings(t *testing.T) {
 		exit       int
 		says       string
 	}{
-		{"accepted", entry + "    reason: harmless\n", child.Valid, "tolerated an accepted finding (harmless)"},
-		{"saved on Windows", "\ufefffindings:\r\n  - {signature: log/panic/panic-shutdown-timed-out, reason: x}\r\n", child.Valid, "tolerated"},
+		{"accepted", entry + "    reason: harmless\n", child.Valid, "which you have accepted: harmless"},
+		{"saved on Windows", "\ufefffindings:\r\n  - {signature: log/panic/panic-shutdown-timed-out, reason: x}\r\n", child.Valid, "INVALID"},
 		{"a prefix", "findings: [{signature: log/panic, reason: all}]", child.Invalid, "finding: log/panic/panic-shutdown"},
-		{"with an ID", entry + reason + "    id: OPS-1\n    last_seen: v1.1.0\n", child.Valid, "OPS-1 (x), which was last seen in v1.1.0"},
-		{"several signatures", "findings: [{signatures: [log/panic/a, log/panic/panic-shutdown-timed-out], reason: x}]", child.Valid, "(once)"},
-		{"its target", entry + reason + "    target: db\n    since: v1.2.0\n", child.Valid, "tolerated"},
+		{"with an ID", entry + reason + "    id: OPS-1\n    last_seen: v1.1.0\n", child.Valid, "OPS-1, x; it is still there in v1.2.0"},
+		{"several signatures", "findings: [{signatures: [log/panic/a, log/panic/panic-shutdown-timed-out], reason: x}]", child.Valid, "1 time: "},
+		{"its target", entry + reason + "    target: db\n    since: v1.2.0\n", child.Valid, "INVALID"},
 		{"another target", entry + reason + "    target: etcd\n", child.Invalid, "only for another target"},
 		{"fixed", entry + reason + "    fixed: [v1.2.0]\n", child.Invalid, "finding: "},
-		{"within its bound", entry + reason + "    at_most: 1\n", child.Valid, "tolerated"},
-		{"beyond its bound", entry + reason + "    at_most: 0\n", child.Unknown, "at most 0 are tolerated"},
-		{"beyond its episodes", entry + reason + "    at_most_episodes: 0\n", child.Unknown, "1 episode in 0 faults"},
+		{"within its bound", entry + reason + "    at_most: 1\n", child.Valid, "INVALID"},
+		{"beyond its bound", entry + reason + "    at_most: 0\n", child.Invalid, "but its bound is 0"},
+		{"beyond its episodes", entry + reason + "    at_most_episodes: 0\n", child.Invalid, "1 episode in 0 faults"},
 		{"without its precondition", entry + reason + "    when: second-snapshot\n", child.Invalid, "only with the precondition"},
 		{"a wrong bound", entry + reason + "    at_most: few\n", child.Usage, "a bound is a count"},
 		{"a wrong version", entry + reason + "    since: 1.2\n", child.Usage, "name a release as in"},
@@ -60,10 +60,10 @@ func TestAcceptedFindings(t *testing.T) {
 		})
 	}
 
-	// The short summary names an accepted finding by its ID, or else by its signature.
-	for id, want := range map[string]string{"": "log/panic/panic-shutdown-timed-out", "    id: OPS-1\n": "OPS-1"} {
+	// The short summary names an accepted finding by its signature, and by its ID if it has one.
+	for id, want := range map[string]string{"": "x", "    id: OPS-1\n": "OPS-1, x"} {
 		summary := requireExit(t, child.Valid, "check", recorded, "--accept", write("accept.yaml", entry+reason+id))
-		require.Regexp(t, `(?m)^known bugs .* `+want+`$`, summary)
+		require.Regexp(t, `(?m)^known bug .* log/panic/panic-shutdown-timed-out, .*: `+want+`$`, summary)
 	}
 
 	named := write("accept.yaml", entry+reason+"    id: OPS-1\n")
@@ -71,6 +71,23 @@ func TestAcceptedFindings(t *testing.T) {
 	requireExit(t, child.Valid, "check", recorded, "--accept", named, "--known-bugs", "fail:etcd#22209")
 	requireExit(t, child.Usage, "check", recorded, "--accept", named, "--known-bugs", "fail:OPS-2")
 	requireExit(t, child.Usage, "run", "--dry-run", "--known-bugs", "fail:etcd#1")
+}
+
+// A release called this history valid.
+func TestAKnownBugMakesARunInvalid(t *testing.T) {
+	recorded := filepath.Join(t.TempDir(), "history.jsonl")
+	require.NoError(t, os.WriteFile(recorded, []byte(`{"at":0,"process":-3,"kind":"note","f":"test","value":{"version":1,"target":"db@v1.2.0","nodes":["n1"],"checkers":["log"],"known_bugs":[{"id":"db#1","ref":"db#1","about":"a member crashes as it stops","signatures":["log/panic/panic-oh"],"narrow":true,"tolerated":true}]}}
+{"at":1,"process":-3,"kind":"note","f":"phase","value":"load"}
+{"at":2,"process":-2,"kind":"note","f":"alarm","node":"n1","value":{"what":"panic","line":"panic: oh"}}
+`), 0o600))
+	for mode, exit := range map[string]int{"name": child.Invalid, "tolerate": child.Valid, "fail:etcd#22209": child.Valid} {
+		summary := requireExit(t, exit, "check", recorded, "--known-bugs", mode)
+		require.Contains(t, summary, "1 time: a member crashes as it stops; upstream has this bug (db#1)")
+		require.Regexp(t, `(?m)^INVALID`, summary)
+		require.Contains(t, requireExit(t, exit, "check", recorded, "--known-bugs", mode, "--format", "json"), `"verdict": "invalid"`)
+	}
+	requireExit(t, child.Invalid, "check", recorded)
+	require.Contains(t, requireExit(t, child.Invalid, "check", recorded, "--known-bugs", "fail"), "this matches db#1")
 }
 
 // A bug whose signature or precondition no finding can have would never be recognized.

@@ -315,7 +315,7 @@ func TestExpectedViolationsDoNotLookLikePasses(t *testing.T) {
 	require.NoError(t, Draw(dir, &b))
 	require.Contains(t, b.String(), "2 test cases passed")
 	require.Contains(t, b.String(), "✓ 1 passed")
-	require.Contains(t, b.String(), "E 1 expected violation")
+	require.Contains(t, b.String(), "E 1 expected or known violation")
 	require.Equal(t, 1, strings.Count(b.String(), `class="square expected"`))
 	require.Equal(t, 1, strings.Count(b.String(), `class="square passed"`))
 }

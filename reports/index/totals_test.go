@@ -13,8 +13,7 @@ import (
 
 func TestTheAnswerOfASuiteIsItsWorst(t *testing.T) {
 	for want, other := range map[string]reports.Answers{
-		"yes, in 3 of 3 runs": {Yes: 1},
-		"yes, in 3 of 3 runs (1 also met a known, tolerated bug of the API)": {Yes: 1, Tolerated: 1},
+		"yes, in 3 of 3 runs":                  {Yes: 1},
 		"yes, in 2 of 3 runs":                  {},
 		"unknown in 1 of 3 runs, and yes in 2": {Unknown: 1},
 		"NO in 1 of 3 runs":                    {No: 1},
@@ -23,6 +22,29 @@ func TestTheAnswerOfASuiteIsItsWorst(t *testing.T) {
 			{Server: "etcd", Runs: 2, Linearizable: reports.Answers{Yes: 2}}, {Server: "raft", Runs: 1, Linearizable: other},
 		}})
 		require.Equal(t, []reports.Line{{Label: "linearizable", Text: want}, {Label: "one leader", Text: "not checked"}}, lines[:2])
+	}
+}
+
+func TestAPassWithViolationsIsNotGreen(t *testing.T) {
+	const bug = "a lease ends early; upstream has this bug (db#1)"
+	for want, totals := range map[string]reports.Totals{
+		"2 of 6 runs invalid; violated: leases or locks in 2": {Invalid: 2, Leases: reports.Answers{Yes: 4, No: 2}},
+		"2 of 6 runs invalid; violated: other checks":         {Invalid: 2},
+		"2 of 6 runs invalid; violated: linearizability in 2": {Linearizable: reports.Answers{Yes: 6, Tolerated: 2}},
+	} {
+		totals.Server, totals.Runs = "db", 6
+		totals.KnownBugRuns, totals.KnownBugTimes = map[string]int{bug: 2}, map[string]int{bug: 8}
+		s := reports.Suite{Done: true, Outcomes: []reports.Outcome{{Status: reports.Passed}}, Totals: []reports.Totals{totals}}
+		var b strings.Builder
+		require.NoError(t, indexPage.Execute(&b, newIndex(reports.Runs{Suite: &s})))
+		header, rest, _ := strings.Cut(b.String(), "</header>")
+		require.Contains(t, header, `<header class="unknown">`)
+		require.Contains(t, header, want)
+		require.Contains(t, rest, "8 times in 2 of 6 runs of db: "+bug)
+
+		title, _, _ := strings.Cut(Markdown(s), "\n")
+		require.NotContains(t, title, marks[reports.Passed])
+		require.Contains(t, title, want)
 	}
 }
 

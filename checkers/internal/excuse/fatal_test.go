@@ -87,8 +87,8 @@ func crashBoundaries(*testing.T) map[*Rule][]boundary {
 			says(9*s, invariant, nilError, exitedEarly),
 		},
 		KnownBug: {
-			decides(Tolerates(upstream, false), Tolerates(&history.KnownBug{Ref: "db#1"}, false)),
-			decides(Tolerates(&history.KnownBug{Tolerated: true}, true), Tolerates(upstream, true)),
+			decides(history.Match{Bug: upstream}.Passes(), history.Match{Bug: &history.KnownBug{Ref: "db#1"}}.Passes()),
+			decides(history.Match{Bug: upstream}.Passes(), history.Match{Bug: upstream, Excess: "too often"}.Passes()),
 		},
 		ToleratedPanic: {decides(causes(3*s), causes(3*s+1))},
 	}

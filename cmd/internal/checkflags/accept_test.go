@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/sunder-dev/sunder/checkers"
+	"github.com/sunder-dev/sunder/harness/history"
 )
 
 func readAccept(t *testing.T, text string) (*Accept, error) {
@@ -43,7 +44,9 @@ func TestSettledEntries(t *testing.T) {
 		}
 		require.NoError(t, err, entries)
 		require.Equal(t, want.claim, a.Tickets()[0].Claim, entries)
-		require.Len(t, a.findings, want.tolerated, entries)
+		found := []history.Violation{{Signatures: history.Signatures{Current: "a/b"}}}
+		passes := history.MatchAll(a.bugs(), history.Test{Target: "db@v1.2.0"}, found)[0].Passes()
+		require.Equal(t, want.tolerated == 1, passes, entries)
 	}
 }
 
@@ -51,7 +54,7 @@ func TestOnlyReleasesLimitAFix(t *testing.T) {
 	a, err := readAccept(t, "findings: [{signature: a/b, since: v1.0.0, fixed: [4f2a9c1, v1.2.3]}]")
 	require.NoError(t, err)
 	require.Equal(t, "fixed in 4f2a9c1 and v1.2.3", a.Tickets()[0].Claim)
-	require.Equal(t, []string{"v1.2.3"}, a.findings[0].Fixed)
+	require.Equal(t, []string{"v1.2.3"}, a.bugs()[0].Fixed)
 }
 
 func TestRefusedValues(t *testing.T) {

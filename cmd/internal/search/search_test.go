@@ -593,7 +593,6 @@ func TestToleratedFindingsAreComparedWithTheBase(t *testing.T) {
 		}
 		return runs
 	}
-	excess := recordtest.Run{Episodes: 3, Reason: checking.TooFrequent}
 	for name, c := range map[string]struct {
 		change, base []recordtest.Run
 		want         []string
@@ -603,11 +602,10 @@ func TestToleratedFindingsAreComparedWithTheBase(t *testing.T) {
 			episodes(8, 7, 9), episodes(1, 0, 0), []string{"runs passed", rose + "failed"},
 			"72 times in 24 episodes during 3m0s of load (8.0 episodes a minute); with the same seeds, the base showed it 3",
 		},
-		"too few to tell":   {episodes(2, 0, 1), nil, []string{"runs passed"}, ""},
-		"only the base":     {episodes(0, 0, 0), nil, []string{"runs passed"}, ""},
-		"the same rate":     {episodes(7, 9, 8, 8, 7, 9), episodes(8, 7, 9), []string{"runs passed"}, ""},
-		"an untested base":  {episodes(9, 9), []recordtest.Run{{CannotStart: true}, {Reason: checking.NotServing}}, []string{"runs passed", rose + "unknown"}, "could have missed it"},
-		"both are frequent": {[]recordtest.Run{{}, excess}, []recordtest.Run{{}, excess}, []string{"runs passed", "unknown run 1 unknown"}, "no significant rise"},
+		"too few to tell":  {episodes(2, 0, 1), nil, []string{"runs passed"}, ""},
+		"only the base":    {episodes(0, 0, 0), nil, []string{"runs passed"}, ""},
+		"the same rate":    {episodes(7, 9, 8, 8, 7, 9), episodes(8, 7, 9), []string{"runs passed"}, ""},
+		"an untested base": {episodes(9, 9), []recordtest.Run{{CannotStart: true}, {Reason: checking.NotServing}}, []string{"runs passed", rose + "unknown"}, "could have missed it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := withBase(scripted(t.TempDir(), repeat("valid", len(c.change))...), nil)
