@@ -24,6 +24,9 @@ func KnownBugsOf(h *history.History, f checking.Finding) (sentences []string) {
 		add("%s, which you have accepted: %s%s%s", f.Signature, prose.IfSet("%s, ", b.ID), b.About,
 			prose.IfSet("; it is still there in %s", b.AssumedIn))
 		return sentences
+	case f.Tolerated && b.SpoiledFrom > 0:
+		add("%s, which counts as a consequence of %s: it came after the run had provoked that bug", f.Signature, b.Name())
+		return sentences
 	case f.Tolerated:
 		add("%s; upstream %s (%s%s)", b.About, upstreamState(*b), b.Name(), prose.IfSet(", in %s", b.Library))
 		return sentences
@@ -76,7 +79,7 @@ func matching(f checking.Finding, listed []history.KnownBug) []history.KnownBug 
 // first.
 func Unprovoked(h *history.History) (bugs []string) {
 	t, _ := h.Test()
-	worstFirst := func(a, b history.KnownBug) int { return cmp.Compare(len(b.Avoided), len(a.Avoided)) }
+	worstFirst := func(a, b history.KnownBug) int { return cmp.Compare(b.Harm, a.Harm) }
 	for _, b := range slices.SortedStableFunc(slices.Values(t.KnownBugs), worstFirst) {
 		text := prose.Printable(fmt.Sprintf("%s (%s)", b.About, b.Name()))
 		if b.Avoided != "" && !slices.Contains(bugs, text) {

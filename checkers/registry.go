@@ -76,19 +76,33 @@ func (all Registry) Run(
 	}
 
 	views := h.ByWorkload()
+	again := map[int]func(checking.Options) checking.Result{} // by the index of its result
 	for _, name := range names {
 		entry, model, err := all.Find(name)
 		if err != nil {
 			return nil, err
 		}
 		for _, part := range partsFor(name, h, views) {
-			r := withFacts(o.Judge(ctx, name, entry.New(o, model), part), entry, model, part, o)
-			if part != h {
-				r.Workload = part.Notes().Test.Workload
+			check := func(o checking.Options) checking.Result {
+				r := withFacts(o.Judge(ctx, name, entry.New(o, model), part), entry, model, part, o)
+				if part != h {
+					r.Workload = part.Notes().Test.Workload
+				}
+				return r
 			}
-			results = append(results, r)
+			again[len(results)] = check
+			results = append(results, check(o))
 		}
 	}
+
+	entries, spoiled := spoilers(h.Notes(), results), o
+	spoiled.Accepted = slices.Concat(o.Accepted, entries)
+	for i, r := range results {
+		if check := again[i]; check != nil && mayBeSpoiled(r, h.Notes(), entries) {
+			results[i] = check(spoiled)
+		}
+	}
+	passCutShort(results)
 
 	// These come last, because two of them depend on the results above.
 	if r, ok := unconfirmed(h.Notes().Findings, results); ok && !h.IsView() {

@@ -40,8 +40,6 @@ type Options struct {
 	Live bool
 	// Progress, if not nil, receives the progress of a checker. It may be called from any goroutine.
 	Progress func(checker string, done, of int)
-
-	spoiled []history.KnownBug // see [Options.After]
 }
 
 // DefaultOptions returns options that suffice for runs of several minutes.

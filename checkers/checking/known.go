@@ -24,7 +24,7 @@ type knownBugs struct {
 
 func (o Options) knownBugs(h *history.History) knownBugs {
 	t, _ := h.Test()
-	list := slices.Concat(o.Accepted, t.KnownBugs, o.spoiled)
+	list := slices.Concat(o.Accepted, t.KnownBugs)
 	for i, b := range list {
 		mustFail := o.FailOnKnownBugs && b.Ref != "" || slices.Contains(o.FailOnBugs, b.Name())
 		list[i].Tolerated = b.Tolerated && !mustFail

@@ -261,10 +261,12 @@ func (l linear) explain(
 		v = l.clarify(ctx, w, v, d, limits)
 		v.line.Initial = l.Initial
 		line, finding := v.line, v.finding()
-		repeated := slices.ContainsFunc(r.Findings, func(f checking.Finding) bool {
-			return f.Anomaly.Name == finding.Anomaly.Name
-		})
-		if optional && (repeated || ctx.Err() != nil) { // a proof that was cut off may be classified wrongly
+		if optional && ctx.Err() != nil { // a proof that was cut off may be classified wrongly
+			continue
+		}
+		same := slices.IndexFunc(r.Findings, func(f checking.Finding) bool { return f.Anomaly.Name == finding.Anomaly.Name })
+		if optional && same >= 0 {
+			r.Findings[same].Repeat(finding)
 			continue
 		}
 		line.Anomaly = &finding.Anomaly

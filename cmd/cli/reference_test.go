@@ -321,11 +321,8 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 	m.text("#### Known bugs of %s", name)
 	rows = nil
 	for _, b := range e.KnownBugs {
-		treatment := "invalid"
-		switch {
-		case b.Trigger != "":
-			treatment = "avoided"
-		case b.Narrow:
+		treatment := "fails"
+		if b.Narrow {
 			treatment = "tolerated"
 		}
 		if b.When != "" {
@@ -337,6 +334,9 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 		if b.AtMostEpisodes != "" {
 			treatment += " in " + string(b.AtMostEpisodes) + " episodes"
 		}
+		if b.Trigger != "" {
+			treatment += "; avoided"
+		}
 		about := b.About
 		if page, ok := strings.CutPrefix(b.Link, "docs/"); ok {
 			about = fmt.Sprintf("[%s](../%s)", about, page)
@@ -344,7 +344,7 @@ func serverTables(t *testing.T, m *markdown, name string, e target.Entry) {
 		seen := strings.TrimSpace(b.Library + " " + b.LastSeen)
 		rows = append(rows, []string{b.Name(), about, b.Since, strings.Join(b.Fixed, ", "), seen, treatment, code(b.Signatures...)})
 	}
-	m.table([]string{"ID", "symptom", "since", "fixed in", "last seen in", "in a series without a fix", "signatures"}, rows)
+	m.table([]string{"ID", "symptom", "since", "fixed in", "last seen in", "in a job, without a fix in the series", "signatures"}, rows)
 }
 
 func targetsPage(t *testing.T, m *markdown, a app) {

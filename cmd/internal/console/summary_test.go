@@ -2,6 +2,7 @@ package console
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -46,16 +47,14 @@ func TestTheLabelNotTestedAppearsOnce(t *testing.T) {
 	}
 }
 
-func TestAKnownBugNamesItsLibrary(t *testing.T) {
-	const library = "github.com/hashicorp/raft"
-	for want, bug := range map[string]history.KnownBug{
-		"consul/late-confirmation in the library hashicorp/raft": {Ref: "consul/late-confirmation", Library: library},
-		"hashicorp/raft#695": {Ref: "hashicorp/raft#695", Library: library},
-		"etcd#22376":         {Ref: "etcd#22376"},
-	} {
-		bug.Avoided = "a trigger"
-		bug.Signatures = []string{"linear/stale-read"}
-		s := summaryOf(t, history.Test{KnownBugs: []history.KnownBug{bug}}, checking.Valid)
-		require.Equal(t, []Row{{"known bugs", "avoided provoking " + want}}, s.knownBugs())
-	}
+func TestTheWorstUnprovokedBugComesFirst(t *testing.T) {
+	s := summaryOf(t, history.Test{KnownBugs: []history.KnownBug{
+		{Ref: "db#1", About: "a range is wrong", Avoided: "ranges", Harm: history.WrongAnswer},
+		{Ref: "db#2", About: "a lease ends early"},
+		{Ref: "db#3", About: "a member diverges", Avoided: "renames", Harm: history.DataLoss},
+	}}, checking.Valid)
+	answers, _ := s.answers()
+	first := slices.Index(answers, Row{"not provoked", "- a member diverges (db#3)"})
+	require.Positive(t, first)
+	require.Equal(t, Row{"not provoked", "- a range is wrong (db#1)"}, answers[first+1])
 }

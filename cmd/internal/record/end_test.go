@@ -71,7 +71,7 @@ func TestAViolationNamesAllKnownBugs(t *testing.T) {
 	h, _, err := history.Read(strings.NewReader(`{"index":0,"at":0,"process":-3,"kind":"note","f":"test","value":`+string(test)+"}\n"), "h")
 	require.NoError(t, err)
 
-	text := Results{history: h}.knownBugsOf(checking.Finding{Signature: signature, Known: &bugs[0]})
+	text := knownBugsOf(h, checking.Finding{Signature: signature, Known: &bugs[0]})
 	require.Contains(t, text, "first bug")
 	require.Contains(t, text, "second bug")
 	require.NotContains(t, text, "third bug")

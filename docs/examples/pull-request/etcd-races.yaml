@@ -1,4 +1,4 @@
-# Run this in the top directory of a checkout of etcd. Each entry provokes a race that sunder tolerates, and is unknown
+# Run this in the top directory of a checkout of etcd. Each entry provokes a race that sunder tolerates, and fails
 # if the race shows far more often than in a release.
 about: the tolerated races of etcd's leases are no more frequent in this working tree; five minutes
 flags: {source: ., profile: fixed, nodes: 3, rate: 400}
