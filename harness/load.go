@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/internal/control"
 	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/internal/machine"
+	"github.com/sunder-dev/sunder/harness/internal/observe"
 	"github.com/sunder-dev/sunder/harness/internal/streams"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/harness/wait"
@@ -58,8 +60,9 @@ func (r *runner) newLoadPhase(endLoad func()) *loadPhase {
 		Cluster: r.cluster, Ledger: &r.ledger, Record: r.record, Events: r.events, Observer: r.observer,
 		Comparer: r.comparer, Guard: r.guard, EndLoad: endLoad, Seed: t.Seed, Rush: r.clients.RushTo,
 		Upgrading: t.Upgrades(), Slow: t.About.Attached || t.Upgrades() || t.demands(capability.NodeStop),
-		Avoid: avoidedTriggers(r.known),
+		Avoid: avoidedTriggers(r.known), Provoke: t.provocations(r.known),
 	}
+	r.clients.Provoke = p.faults.Provoke
 
 	p.tolerant = slices.ContainsFunc(r.known, func(k history.KnownBug) bool { return k.Tolerated })
 	if locator, ok := t.Target.(target.OperationLocator); ok {
@@ -71,6 +74,26 @@ func (r *runner) newLoadPhase(endLoad func()) *loadPhase {
 		}
 	}
 	return p
+}
+
+// recordProvocations notes in the history when each deferred trigger is allowed, until ctx ends.
+func (p *loadPhase) recordProvocations(ctx context.Context, known []history.KnownBug) {
+	const lead = 50 * time.Millisecond // the note must precede the trigger
+	from := p.faults.Provoke
+	var deferred []string
+	for _, b := range known {
+		if b.Deferred != "" && !slices.Contains(deferred, b.Deferred) {
+			deferred = append(deferred, b.Deferred)
+		}
+	}
+	slices.SortStableFunc(deferred, func(a, b string) int { return cmp.Compare(from[a], from[b]) })
+
+	for _, trigger := range deferred {
+		if !wait.Sleep(ctx, time.Until(p.faults.Ledger.Began.Add(from[trigger]-lead))) {
+			return
+		}
+		p.faults.Record.Note(history.FProvocation, observe.Encode(history.Provocation{Trigger: trigger}))
+	}
 }
 
 // injectFaults runs all fault streams until shortly before the time limit, until the history is full, or until loading

@@ -128,6 +128,9 @@ func (r *runner) startLoad(ctx context.Context, endLoad func()) *loadPhase {
 	load.stopMeasuring = machine.Watch(load.processes, func(s history.Stall) {
 		r.record.Note(history.FStall, observe.Encode(s))
 	})
+	load.background.add(r.guard.Background("the deferred triggers", func(ctx context.Context) {
+		load.recordProvocations(ctx, r.known)
+	}))
 	load.stopClients = r.clients.Start(ctx, r.ledger.Began)
 
 	if r.backup != nil {

@@ -84,8 +84,11 @@ type Test struct {
 	// FailOnKnownBugs provokes and counts the upstream bugs that would otherwise be avoided or tolerated; see
 	// [target.UpstreamBugLister].
 	FailOnKnownBugs bool
-	// FailOnBugs does that only for the bugs with these IDs.
+	// FailOnBugs does that only for the bugs with these IDs, and aims at them from the start.
 	FailOnBugs []string
+	// Supplied says that the servers are the user's own program or image, which may differ from the release whose
+	// version it reports. The run then avoids no bug for that version's sake.
+	Supplied bool
 	// RecordFailpoints adds to the history which failpoints the members have passed, and saves the counters of their
 	// blocks in the file failpoint.ProfileFile.
 	RecordFailpoints bool

@@ -40,7 +40,7 @@ func loseNames(ctx context.Context, in *fault.Injection, nodes []string, _ noSet
 
 // loseMetadata undoes the changes of directories that a real file system can lose, and records the first few paths.
 func loseMetadata(in *fault.Injection, nodes []string, s powerSettings) error {
-	const maxPaths = 8
+	const maxPaths = 32 // a known bug is identified by a path, which must not be cut off
 	counts := map[string]int{}
 	named := map[string][]string{}
 	for i, n := range nodes {

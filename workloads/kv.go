@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -31,8 +32,8 @@ type Store interface {
 type storeMix struct {
 	keys  int
 	mixes [periods]opMix
-	// avoiding omits the trigger revisionBesideWrites.
-	avoiding bool
+	// avoided has the triggers that it leaves out, unless a turn provokes them.
+	avoided []string
 	// newest is the highest revision that any client has seen, and edge the highest of those that any has tried to
 	// compact to.
 	newest, edge atomic.Int64
@@ -107,16 +108,13 @@ func (*storeMix) Checkers() []string { return []string{"kv", "watch"} }
 // LeastRate implements [workload.MinRateReporter]. It is low because operations are large, and many are refused.
 func (*storeMix) LeastRate() float64 { return 10 }
 
-// revisionBesideWrites is the trigger of transactions that both write and read at a given revision.
-const revisionBesideWrites = "revision-in-writing-txn"
-
-// keyModifiedTwice names transactions whose taken branch modifies a key twice. The workload never sends them.
-const keyModifiedTwice = "key-modified-twice"
-
 // Avoid implements [workload.Avoider].
 func (w *storeMix) Avoid(trigger string) bool {
-	w.avoiding = w.avoiding || trigger == revisionBesideWrites
-	return trigger == revisionBesideWrites || trigger == keyModifiedTwice
+	has := slices.Contains(kvgen.Triggers, trigger)
+	if has {
+		w.avoided = append(w.avoided, trigger)
+	}
+	return has
 }
 
 func callOf(op mvcc.Op) workload.Call {
@@ -161,6 +159,10 @@ type kvGenerator struct {
 	*kvgen.Source
 	last   *workload.Outcome // outcome of this client's last call, or nil
 	lastOp mvcc.Op
+	// provoked has the triggers that the run now aims at.
+	provoked []string
+	// nearRewrite says that a key may be modified twice in one revision before a watch that begins now has ended.
+	nearRewrite bool
 }
 
 var _ interface {
@@ -176,8 +178,17 @@ func (w *storeMix) newGenerator(r *rand.Rand, t workload.Turn) kvGenerator {
 	d := kvGenerator{storeMix: w, opMix: w.mixes[int(t.Elapsed/periodLength)%periods], last: t.Last}
 	d.Source = &kvgen.Source{Fields: kvgen.Fields{
 		Rand: r, Keys: w.keys, Alone: t.Alone, Unique: strconv.Itoa(uniqueValue(t)), Kept: d.kept,
-		Elapsed: t.Elapsed, NoRevisionBesideWrites: w.avoiding,
+		Elapsed: t.Elapsed, Avoid: slices.DeleteFunc(slices.Clone(w.avoided), t.Provokes),
 	}}
+	for _, trigger := range kvgen.Triggers {
+		if t.Provokes(trigger) {
+			d.provoked = append(d.provoked, trigger)
+		}
+	}
+	if from, ok := t.Provoke[kvgen.KeyModifiedTwice]; ok {
+		const margin = 2 * time.Second // only brief watches are open-ended
+		d.nearRewrite = t.Elapsed >= from-margin
+	}
 	if t.Last != nil {
 		d.Revision = int64(t.Last.Answer.Stamp.Revision)
 		_ = json.Unmarshal(t.Last.Call.Value, &d.lastOp) // callOf has encoded it
@@ -199,7 +210,7 @@ func (w *storeMix) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	if d.lastOp.Watch != nil && t.Last.Kind != history.OK && len(d.lastOp.Flaws()) == 0 {
 		switch n := d.IntN(4); {
 		case n > 1: // repeat the watch, from the same revision
-			return t.Last.Call
+			return d.watchFor(*d.lastOp.Watch, t.Last.Call.Timeout)
 		case n == 1: // start a new watch, whose revision may be newer
 			return d.watch()
 		}
@@ -211,6 +222,7 @@ func (w *storeMix) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	if op.Watch != nil {
 		return d.lasting(*op.Watch, 0.05, 0.5)
 	}
+	d.LeaveOutTriggers(op)
 	return callOf(op)
 }
 
@@ -221,7 +233,9 @@ func (w *storeMix) ProbeCall(r *rand.Rand, t workload.Turn, f string) workload.C
 	lease := &mvcc.Lease{ID: d.LeaseInUse()}
 	switch f {
 	case put:
-		return callOf(d.write())
+		op := d.write()
+		d.LeaveOutTriggers(op)
+		return callOf(op)
 	case remove:
 		return callOf(d.remove())
 	case txn:

@@ -22,6 +22,9 @@ type opMix struct {
 
 const maxKept = 500
 
+// One request in provokingOneIn aims at each trigger that the run provokes.
+const provokingOneIn = 100
+
 // requestKind is a kind of request, with its weight out of about ten thousand.
 type requestKind struct {
 	share int
@@ -72,6 +75,17 @@ func (d kvGenerator) request() mvcc.Op {
 	served := d.last != nil && d.last.Kind == history.OK
 	if served {
 		if op, ok := d.AfterLarge(d.lastOp, d.Revision); ok {
+			return op
+		}
+		if op, ok := d.AfterRewrite(d.lastOp, int64(d.last.Answer.Stamp.Revision)); ok {
+			return op
+		}
+	}
+	for _, trigger := range d.provoked {
+		if d.IntN(provokingOneIn) > 0 {
+			continue
+		}
+		if op, ok := d.Provoking(trigger); ok {
 			return op
 		}
 	}

@@ -51,8 +51,15 @@ func (d kvGenerator) watch() workload.Call {
 
 // lasting returns a watch call with a random duration between least and most seconds.
 func (d kvGenerator) lasting(w mvcc.Watch, least, most float64) workload.Call {
+	return d.watchFor(w, time.Duration(between(d.Rand, least, most)*float64(time.Second)))
+}
+
+func (d kvGenerator) watchFor(w mvcc.Watch, timeout time.Duration) workload.Call {
+	if d.nearRewrite {
+		kvgen.SpareRewrittenKey(&w)
+	}
 	call := callOf(mvcc.Op{Watch: &w})
-	call.Timeout, call.Lasting = time.Duration(between(d.Rand, least, most)*float64(time.Second)), true
+	call.Timeout, call.Lasting = timeout, true
 	return call
 }
 

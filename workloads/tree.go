@@ -25,19 +25,23 @@ type TreeStore interface {
 
 // trees is the workload tree. Small teams of clients send every kind of request to a tree of a few keys, and soon move
 // on to a new tree. That bounds the concurrency and the indeterminate calls that the checker has to order.
-type trees struct{}
+type trees struct {
+	// avoiding leaves out the trigger deleteAboveListing, unless a turn provokes it.
+	avoiding bool
+}
 
 var _ interface {
+	workload.Avoider
 	workload.Finalizer
 	workload.OperationLister
 	target.CheckerSelector
-} = trees{}
+} = (*trees)(nil)
 
 func treeEntry() workload.Entry {
 	return workload.Entry{
 		About: "Consul's key-value API on small trees of keys: transactions, listings, sessions, blocking queries",
 		New: func(*flag.FlagSet) func(uint64) (workload.Workload, error) {
-			return func(uint64) (workload.Workload, error) { return trees{}, nil }
+			return func(uint64) (workload.Workload, error) { return &trees{}, nil }
 		},
 	}
 }
@@ -61,22 +65,44 @@ var (
 	treePrefixes = []string{"", "", "a", "d/"}
 )
 
-func (trees) Needs() []capability.Name { return []capability.Name{capability.KVTree} }
+func (*trees) Needs() []capability.Name { return []capability.Name{capability.KVTree} }
 
 // Checkers implements [target.CheckerSelector].
-func (trees) Checkers() []string { return []string{"tree"} }
+func (*trees) Checkers() []string { return []string{"tree"} }
 
 // Operations implements [workload.OperationLister].
-func (trees) Operations() []workload.Operation {
+func (*trees) Operations() []workload.Operation {
 	return []workload.Operation{
 		{F: kvtree.FRead, ReadOnly: true}, {F: kvtree.FWrite}, {F: kvtree.FTxn}, {F: kvtree.FSession},
 		{F: kvtree.FWait, ReadOnly: true, Lasting: true},
 	}
 }
 
+// deleteAboveListing is the trigger of a tree that has both a recursive delete and the listing of a longer prefix.
+const deleteAboveListing = "delete-above-listing"
+
+// Avoid implements [workload.Avoider].
+func (w *trees) Avoid(trigger string) bool {
+	w.avoiding = w.avoiding || trigger == deleteAboveListing
+	return trigger == deleteAboveListing
+}
+
+// separateDeletesFromListings changes a request so that its tree lacks [deleteAboveListing]. Even trees are never
+// deleted as a whole, and odd ones are only listed as a whole. A listing in a transaction has no index, and may stay.
+func separateDeletesFromListings(r *rand.Rand, request kvtree.Request, generation int) {
+	for i, op := range request.Ops {
+		switch deletes, even := op.Verb == kvtree.DeleteTree, generation%2 == 0; {
+		case deletes && even && op.Key == "":
+			request.Ops[i].Key = anyOf(r, "a", "d/")
+		case !deletes && !even && op.Verb.OnPrefix() && !request.Txn:
+			request.Ops[i].Key = ""
+		}
+	}
+}
+
 func treeRoot(team, generation int) string { return fmt.Sprintf("t%d.%d/", team, generation) }
 
-func (trees) Next(r *rand.Rand, t workload.Turn) workload.Call {
+func (w *trees) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	g := treeGenerator{r: r, turn: t, root: treeRoot(t.Worker/treeTeam, t.Calls/treeCalls)}
 	g.known = g.seen("")
 	if t.Last != nil && kvtree.Root(t.Last.Call.Key) == g.root {
@@ -85,6 +111,9 @@ func (trees) Next(r *rand.Rand, t workload.Turn) workload.Call {
 		}
 	}
 	request := g.request()
+	if w.avoiding && !t.Provokes(deleteAboveListing) {
+		separateDeletesFromListings(r, request, t.Calls/treeCalls)
+	}
 	call := treeCall(g.root, request)
 	if request.Ops[0].Verb == kvtree.CreateSession {
 		call.Key += sessionSlot(r.IntN(treeSessions)) // where other clients find its ID
@@ -93,7 +122,7 @@ func (trees) Next(r *rand.Rand, t workload.Turn) workload.Call {
 }
 
 // Final implements [workload.Finalizer].
-func (trees) Final(calls int) (last []workload.Call) {
+func (*trees) Final(calls int) (last []workload.Call) {
 	for _, generation := range finalSample(calls/treeCalls, treeFinals) {
 		last = append(last, treeCall(treeRoot(0, generation), kvtree.Request{Ops: []kvtree.Op{{Verb: kvtree.GetTree}}}))
 	}
@@ -115,7 +144,7 @@ func treeCall(root string, r kvtree.Request) workload.Call {
 	return call
 }
 
-func (trees) Invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
+func (*trees) Invoke(ctx context.Context, c target.Client, call workload.Call) (workload.Answer, error) {
 	store, ok := c.(TreeStore)
 	if !ok {
 		return workload.Answer{}, fmt.Errorf("a %T has no trees of keys: %w", c, target.ErrNotApplied) // nothing was sent

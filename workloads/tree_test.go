@@ -18,7 +18,7 @@ func TestTreeGeneratesEveryVerbAndFlaw(t *testing.T) {
 	verbs := map[bool][]kvtree.Verb{}
 	flaws, operations := map[kvtree.Flaw]bool{}, map[string]bool{}
 	for range 3000 {
-		call := trees{}.Next(r, workload.Turn{Worker: 7, Calls: treeCalls})
+		call := new(trees).Next(r, workload.Turn{Worker: 7, Calls: treeCalls})
 		var request kvtree.Request
 		require.NoError(t, json.Unmarshal(call.Value, &request))
 		require.Equal(t, "t1.1/", kvtree.Root(call.Key))
@@ -30,7 +30,7 @@ func TestTreeGeneratesEveryVerbAndFlaw(t *testing.T) {
 	}
 	require.Subset(t, verbs[true], kvtree.TxnVerbs())
 	require.Subset(t, verbs[false], kvtree.SingleVerbs())
-	require.Len(t, operations, len(trees{}.Operations()))
+	require.Len(t, operations, len(new(trees).Operations()))
 	for _, f := range treeFlaws {
 		require.True(t, flaws[f.flaw], f.flaw)
 	}
@@ -40,6 +40,6 @@ func TestTreeGeneratesEveryVerbAndFlaw(t *testing.T) {
 func TestTreeOnlyReadsAfterAnError(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 50 {
-		require.True(t, trees{}.Next(r, workload.Turn{Last: &workload.Outcome{Kind: history.Info, Err: errors.New("timeout")}}).ReadOnly)
+		require.True(t, new(trees).Next(r, workload.Turn{Last: &workload.Outcome{Kind: history.Info, Err: errors.New("timeout")}}).ReadOnly)
 	}
 }

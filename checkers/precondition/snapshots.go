@@ -2,6 +2,7 @@ package precondition
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -94,35 +95,51 @@ func olderSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 	return all
 }
 
-// LostSnapshot requires that a power failure may have undone the renaming of a snapshot that a node had received.
-var LostSnapshot = excuse.DeclarePrecondition(lostSnapshots, excuse.Rule{
+// LostOwnSnapshot requires that a power failure has undone the renaming of a snapshot that the node had received.
+var LostOwnSnapshot = excuse.DeclarePrecondition(lostSnapshots, excuse.Rule{
+	Name:     "lost-own-snapshot",
+	Checkers: []string{"log", "recovery"},
+	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db",
+	Anomaly:  "it cannot start",
+	Node:     "that node",
+	Period:   "from the power failure on",
+	Why:      "etcd renames the snapshot to its database, and does not sync the directory.",
+})
+
+// LostSnapshot requires that of any node, because two hashes do not show which of them is wrong.
+var LostSnapshot = excuse.DeclarePrecondition(func(l *excuse.Ledger) []excuse.Window {
+	all := lostSnapshots(l)
+	for i := range all {
+		all[i].Node = excuse.AnyNode
+	}
+	return all
+}, excuse.Rule{
 	Name:     "lost-snapshot",
-	Checkers: []string{"state", "log", "recovery"},
-	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db, or unlisted names",
-	Anomaly:  "diverged state, or a node that cannot start",
+	Checkers: []string{"state"},
+	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db",
+	Anomaly:  "diverged state",
 	Node:     "any",
 	Period:   "from the power failure on",
 	Why:      "etcd renames the snapshot to its database, and does not sync the directory.",
 })
 
-// lostSnapshots returns the periods after such power failures. They cover all nodes, because two hashes do not show
-// which of them is wrong.
+// lostSnapshots returns the periods after such power failures.
 func lostSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 	const soon = 15 * time.Second // a simulated disk keeps older renames, but a fault can delay the rename
 	for _, f := range l.Notes().Faults {
 		var seen struct {
-			Lost  map[string]int      `json:"names_lost"`
-			Paths map[string][]string `json:"paths_lost"` // the first few; lost-names records none
+			Paths map[string][]string `json:"paths_lost"`
 		}
 		_ = json.Unmarshal(f.Evidence, &seen) // other faults have no such evidence
-		received := func(t history.Observed[history.Step]) bool {
-			recent := f.Began-soon <= t.At && t.At <= excuse.ReadBy(f.InForce)
-			paths := seen.Paths[t.Node]
-			mayBeLost := seen.Lost[t.Node] > len(paths) || slices.ContainsFunc(paths, isReceivedSnapshot)
-			return t.What.What == history.StepInstalledSnapshot && recent && mayBeLost
-		}
-		if len(seen.Lost) > 0 && slices.ContainsFunc(l.Notes().LoggedSteps, received) {
-			all = append(all, excuse.Window{Node: excuse.AnyNode, From: f.Began, To: history.Never})
+		for _, node := range slices.Sorted(maps.Keys(seen.Paths)) {
+			received := func(t history.Observed[history.Step]) bool {
+				recent := f.Began-soon <= t.At && t.At <= excuse.ReadBy(f.InForce)
+				return t.Node == node && t.What.What == history.StepInstalledSnapshot && recent
+			}
+			if slices.ContainsFunc(seen.Paths[node], isReceivedSnapshot) &&
+				slices.ContainsFunc(l.Notes().LoggedSteps, received) {
+				all = append(all, excuse.Window{Node: node, From: f.Began, To: history.Never})
+			}
 		}
 	}
 	return all

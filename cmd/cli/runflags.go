@@ -48,6 +48,7 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 
 // plan turns the parsed flags into a test. Its errors are usage errors. The caller closes its target.
 func (f *runFlags) plan() (*spec.Plan, error) {
+	f.spec.FailOnBugs = f.check.Options(io.Discard).FailOnBugs
 	p, err := f.spec.Plan()
 	if err != nil {
 		return nil, err

@@ -54,7 +54,9 @@ type View struct {
 	// Lease is how long the leases or locks of a workload last without renewal, or 0 if there are none.
 	Lease time.Duration
 	// Avoid lists the triggers of upstream bugs that faults must not provoke, such as [target.StalledGoroutines].
-	Avoid []string
+	// Provoke lists those that a [Director] should aim at. A trigger that a run has deferred moves from the first list
+	// to the second.
+	Avoid, Provoke []string
 	// Failovers are the failures of the leader that a [Director] must include in the run.
 	Failovers []history.FailureKind
 	// Events says how often each event has happened so far. In the keys, only Event and What are set.

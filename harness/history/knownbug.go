@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -57,20 +58,74 @@ type KnownBug struct {
 
 	// Narrow says that no other bug is likely to have these signatures. Only such a bug of a target is tolerated.
 	Narrow bool `json:"narrow,omitempty"`
-	// Trigger names what provokes the bug, if it wrecks the rest of a run: a fault such as target.StalledGoroutines, or
+	// Trigger names what provokes the bug, if a run can leave that out: a fault such as target.StalledGoroutines, or
 	// some requests; see workload.Avoider.
 	Trigger string `json:"-"`
-	// NeverTriggered says that workloads avoid the trigger even in a run that fails on known bugs.
-	NeverTriggered bool `json:"-"`
+	// Harm is the worst that a bug with a trigger does: "wrong-refusal", "wrong-answer", "outage" or "data-loss".
+	Harm Harm `json:"harm,omitempty"`
 
 	// FixedIn is the first release of the run's series that has a fix; empty if there is none.
 	FixedIn string `json:"fixed_in,omitempty"`
 	// AssumedIn is the run's release, if that is later than LastSeen.
 	AssumedIn string `json:"assumed_in,omitempty"`
-	// Tolerated says that its findings do not make the run invalid.
+	// Tolerated says that a job may pass despite its findings: evidence identifies the bug, no later patch release fixes
+	// it, and the user has not asked to fail on it.
 	Tolerated bool `json:"tolerated,omitempty"`
-	// Avoided names the request or fault that the run left out, because the bug would wreck the rest of the run.
+	// Avoided names the trigger that the run left out, because its servers are known to have the bug.
 	Avoided string `json:"avoided,omitempty"`
+	// Deferred names the trigger that the run held back until its end, so that the rest is checked. In Go, see
+	// [Notes.Provoked].
+	Deferred string `json:"deferred,omitempty"`
+}
+
+// Harm ranks what a bug does to the users of a system. A higher one is worse, and 0 means that it is not stated.
+type Harm int
+
+// The kinds of harm, in ascending order.
+const (
+	WrongRefusal Harm = iota + 1 // a valid request is refused, or an invalid one is accepted
+	WrongAnswer                  // an answer is wrong, but the stored data is right
+	Outage                       // a member crashes, or stops serving
+	DataLoss                     // data is lost, or members diverge
+)
+
+var harmWords = []string{"", "wrong-refusal", "wrong-answer", "outage", "data-loss"}
+
+// MarshalText implements [encoding.TextMarshaler].
+func (h Harm) MarshalText() ([]byte, error) {
+	if h < 0 || int(h) >= len(harmWords) {
+		return nil, fmt.Errorf("unknown harm %d", int(h))
+	}
+	return []byte(harmWords[h]), nil
+}
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (h *Harm) UnmarshalText(text []byte) error {
+	i := slices.Index(harmWords, string(text))
+	if i < 0 {
+		return fmt.Errorf("unknown harm %s", quote(string(text)))
+	}
+	*h = Harm(i)
+	return nil
+}
+
+// FProvocation is the note with which a run stops holding back a trigger.
+const FProvocation = "provocation" // Controller: a [Provocation]
+
+// Provocation says that faults or requests may include a deferred trigger from now on.
+type Provocation struct {
+	Trigger string `json:"trigger"` // as in the field deferred of a known bug
+}
+
+// Provoked returns the time from which the run allowed a trigger that it had deferred. It returns false if the faults
+// ended before that.
+func (n *Notes) Provoked(trigger string) (at time.Duration, ok bool) {
+	for _, p := range n.Provocations {
+		if p.What.Trigger == trigger {
+			return p.At, true
+		}
+	}
+	return 0, false
 }
 
 // Precondition names the evidence of a known bug's cause. Package checkers/precondition has them.

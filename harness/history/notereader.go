@@ -122,6 +122,13 @@ func (r *noteReader) read(i int, rec *record) error {
 		}
 		r.Stalls = append(r.Stalls, Observed[Stall]{i, rec.at, "", s})
 		return nil
+	case FProvocation:
+		p, err := Strictly[Provocation](value, "trigger")
+		if err != nil {
+			return fmt.Errorf("the provocation: %w", err)
+		}
+		r.Provocations = append(r.Provocations, Observed[Provocation]{i, rec.at, "", p})
+		return nil
 	case FCapacity:
 		return once(&r.Capacity, f, value, "throughput", "limit")
 	case FUpgrade:

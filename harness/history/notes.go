@@ -38,6 +38,8 @@ type Notes struct {
 	Hangs []Observed[Hang]
 	// Reloads has what restarted members loaded from their disks.
 	Reloads []Observed[Reload]
+	// Provocations has the deferred triggers of known bugs that the run has allowed; see [Notes.Provoked].
+	Provocations []Observed[Provocation]
 	// Gaps say which evidence is missing.
 	Gaps []Observed[Gap]
 	// Lost has the lock losses that holders noticed, and Guarded all writes to guarded resources.

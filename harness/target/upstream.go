@@ -9,7 +9,7 @@ type UpstreamBugLister interface {
 }
 
 // UpstreamBug is a known bug in releases of a target. It needs an ID or a Ref, an About and Signatures. A run decides
-// how to treat it, and records that in FixedIn, AssumedIn, Tolerated and Avoided.
+// how to treat it, and records that in FixedIn, AssumedIn, Tolerated, Avoided and Deferred.
 type UpstreamBug = history.KnownBug
 
 // StalledGoroutines is the trigger of a bug that shows when a goroutine resumes after a stall at a failpoint. Directors

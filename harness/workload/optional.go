@@ -56,7 +56,8 @@ type HolderReporter interface {
 
 // Avoider is a workload that can leave out the requests that provoke a [target.UpstreamBug].
 type Avoider interface {
-	// Avoid is called before the first call. It reports whether the workload has such requests, and leaves them out.
+	// Avoid is called before the first call. It reports whether the workload has such requests, and leaves them out,
+	// except in the turns for which [Turn.Provokes] holds.
 	Avoid(trigger string) bool
 }
 

@@ -45,6 +45,15 @@ type Turn struct {
 	Seen func(key string) (json.RawMessage, bool)
 	// Alone says that no other workload runs beside this one.
 	Alone bool
+	// Provoke has the triggers of known bugs that the run aims at, each with the value of Elapsed from which it does.
+	// It must not be changed.
+	Provoke map[string]time.Duration
+}
+
+// Provokes reports whether the run now aims at the trigger of a known bug.
+func (t Turn) Provokes(trigger string) bool {
+	from, ok := t.Provoke[trigger]
+	return ok && t.Elapsed >= from
 }
 
 // Call is one call of a client.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/libraries"
 )
@@ -38,7 +39,8 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 }, libraries.HashicorpRaftBugs, []target.UpstreamBug{
 	{
 		Ref: "consul/parent-tombstone", About: "a blocking query on a prefix does not wake when a shorter one is deleted",
-		LastSeen: lastSeen, Narrow: true, Signatures: []string{"tree/index-regression/after-parent-delete"},
+		LastSeen: lastSeen, Narrow: true, Trigger: "delete-above-listing", Harm: history.WrongAnswer,
+		Signatures: []string{"tree/index-regression/after-parent-delete"},
 	},
 	{
 		Ref: "consul/rate-handler-race", About: "a starting server sets a field of its rate limiter without a lock",

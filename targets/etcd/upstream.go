@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/precondition"
+	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 )
 
@@ -27,6 +28,7 @@ func (t *Target) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	for i, b := range bugs {
 		if b.ID == "etcd/early-compaction" && t.onlyHoldsDelayStart() && t.compactsSoonAfterStart() {
 			bugs[i].Trigger = target.SlowStart
+			bugs[i].Harm = history.Outage
 		}
 	}
 	return bugs, append([]string{t.Version}, t.Others...)
@@ -124,7 +126,7 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		ID: "etcd/defrag-rename", Ref: "etcd's unsynced defragmentation",
 		About: "a power failure can bring back the old database, so that the member cannot restart",
 		Fixed: []string{"v3.5.37", "v3.6.18", "v3.7.5"}, Signatures: databaseBehind,
-		Trigger: target.LostName + "db.tmp*",
+		Trigger: target.LostName + "db.tmp*", Harm: history.Outage,
 	},
 	{
 		// The member that answers checks the permissions of ranges, the others drop ranges first, and none checks a nested
@@ -133,18 +135,21 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		Fixed: []string{"v3.4.42", "v3.5.28", "v3.6.9"}, Signatures: []string{"kv/wrong-answer/refused-write-applied"},
 	},
 	{
-		Ref: "etcd#22376", About: "a compaction can delete a key that one transaction deleted and put", Since: "v3.5.16",
-		LastSeen: lastSeen, Trigger: "key-modified-twice", NeverTriggered: true,
+		Ref:   "etcd#22376",
+		About: "a key that one transaction deletes and puts can be lost in a compaction, and members then crash",
+		Since: "v3.5.16", LastSeen: lastSeen, Narrow: true, When: precondition.RewrittenKey,
+		Trigger: "key-modified-twice", Harm: history.DataLoss,
 		Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
 	},
 	{
-		Ref: "etcd#22209", About: "keys-only ranges omit leases", Since: "v3.7.0", LastSeen: lastSeen, Narrow: true,
+		Ref: "etcd#22209", About: "keys-only ranges report keys without their leases",
+		Since: "v3.7.0", LastSeen: lastSeen, Narrow: true, Trigger: "keys-only-with-lease", Harm: history.WrongAnswer,
 		Signatures: []string{"kv/wrong-answer/keys-only-without-lease"},
 	},
 	{
-		Ref: "etcd#18667", About: "a transaction that one member refuses for the revision of a range is applied by the " +
-			"others",
-		Fixed: []string{"v3.7.0"}, Trigger: "revision-in-writing-txn",
+		Ref: "etcd#18667", About: "members diverge if one refuses a transaction for the revision of a range, and the " +
+			"others apply it",
+		Fixed: []string{"v3.7.0"}, Narrow: true, Trigger: "revision-in-writing-txn", Harm: history.DataLoss,
 		Signatures: []string{"kv/wrong-answer/refused-txn-applied-elsewhere"},
 	},
 	{
@@ -163,20 +168,24 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 	},
 	{
 		Ref: "etcd#13871", About: "transactions refuse ranges of negative revisions",
-		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/negative-revision-refused"},
+		LastSeen: lastSeen, Narrow: true, Trigger: "negative-revision-in-txn", Harm: history.WrongRefusal,
+		Signatures: []string{"kv/wrong-answer/negative-revision-refused"},
 	},
 	{
-		Ref: "etcd#22445", About: "transactions may put a key in an open-ended delete",
-		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/accepted-put-in-open-ended-delete"},
+		Ref: "etcd#22445", About: "an invalid transaction is accepted if it puts a key within its open-ended delete",
+		LastSeen: lastSeen, Narrow: true, Trigger: "put-in-open-ended-delete", Harm: history.WrongRefusal,
+		Signatures: []string{"kv/wrong-answer/accepted-put-in-open-ended-delete"},
 	},
 	{
-		Ref: "etcd#16380", About: "nested transactions may put a key and then delete it",
-		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/accepted-put-before-nested-delete"},
+		Ref: "etcd#16380", About: "an invalid transaction is accepted if nested ones put a key and then delete it",
+		LastSeen: lastSeen, Narrow: true, Trigger: "put-before-nested-delete", Harm: history.WrongRefusal,
+		Signatures: []string{"kv/wrong-answer/accepted-put-before-nested-delete"},
 	},
 	{
 		ID: "etcd/limit-before-sort", Ref: unreported,
-		About:    "ranges without a sort order are limited before they are sorted",
-		LastSeen: lastSeen, Narrow: true, Signatures: []string{"kv/wrong-answer/limit-before-sort"},
+		About:    "a sorted range with a limit returns the wrong keys, unless it names a sort order",
+		LastSeen: lastSeen, Narrow: true, Trigger: "limit-without-sort-order", Harm: history.WrongAnswer,
+		Signatures: []string{"kv/wrong-answer/limit-before-sort"},
 	},
 	{
 		ID: "etcd/database-ahead", Ref: unreported,
@@ -187,17 +196,12 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 	{
 		ID: "etcd/older-snapshot", Ref: unreported,
 		About: "a member cannot restart if it saved an older snapshot after a received one",
-		Since: "v3.7.0", LastSeen: lastSeen, When: precondition.OlderSnapshot,
+		Since: "v3.7.0", LastSeen: lastSeen, Narrow: true, When: precondition.OlderSnapshot,
 		Symptom:    "recovery/no-restart/failed-to-read-wal-cannot-be-repaired",
 		Signatures: []string{"recovery/no-restart/older-snapshot-saved-last"},
 	},
-	{
-		ID: "etcd/lost-rename", Ref: unreported, Since: "v3.5.0", LastSeen: lastSeen, MinNodes: 2,
-		About:      "a member that loses power just after it has received a snapshot diverges, or cannot start",
-		Link:       "docs/project/findings.md#a-member-diverges-or-cannot-start-after-receiving-a-snapshot",
-		Signatures: append([]string{"state/diverged-state", "state/diverged-state/leases"}, databaseBehind...),
-		Trigger:    target.LostName + "*.snap.db", When: precondition.LostSnapshot,
-	},
+	lostRenameAs(precondition.LostSnapshot, "state/diverged-state", "state/diverged-state/leases"),
+	lostRenameAs(precondition.LostOwnSnapshot, databaseBehind...),
 	{
 		ID: "etcd/unanswered-snapshot", Ref: unreported, About: "a follower hangs if its answer to a snapshot is lost",
 		Link:     "docs/project/findings.md#a-follower-gets-no-entries-after-an-unanswered-snapshot",
@@ -215,6 +219,16 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		Signatures: []string{"log/panic/same-compact-revision-then-hashes-must-match", "log/panic/found-hash-mismatch"},
 	},
 }, leaseBugs)
+
+// lostRenameAs returns the entry for some symptoms of that bug, which differ in the evidence that they need.
+func lostRenameAs(when history.Precondition, signatures ...string) target.UpstreamBug {
+	return target.UpstreamBug{
+		ID: "etcd/lost-rename", Ref: unreported, Since: "v3.5.0", LastSeen: lastSeen, MinNodes: 2,
+		About:  "a member that loses power just after it has received a snapshot silently loses writes, or cannot start",
+		Link:   "docs/project/findings.md#a-member-diverges-or-cannot-start-after-receiving-a-snapshot",
+		Narrow: true, When: when, Signatures: signatures, Trigger: target.LostName + "*.snap.db", Harm: history.DataLoss,
+	}
+}
 
 const (
 	unreported = "an unreported etcd bug"

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path"
 	"slices"
 	"time"
 
@@ -42,7 +41,7 @@ func revisions(ctx context.Context, t target.Target, cluster *cluster.Cluster) (
 	if err != nil {
 		return err
 	}
-	known := avoidKnownBugs(t, mix)
+	avoidKnownBugs(t, mix)
 	r := rand.New(rand.NewPCG(7, 7))
 	turn := workload.Turn{Worker: 1, Seen: func(string) (json.RawMessage, bool) { return nil, false }}
 	compared := 0
@@ -53,7 +52,7 @@ func revisions(ctx context.Context, t target.Target, cluster *cluster.Cluster) (
 		if err := json.Unmarshal(call.Value, &op); err != nil {
 			return err
 		}
-		if op.Watch != nil || provokes(op, known) { // the model has no watches
+		if op.Watch != nil { // the model has no watches
 			turn.Last = nil
 			continue
 		}
@@ -90,44 +89,18 @@ func revisions(ctx context.Context, t target.Target, cluster *cluster.Cluster) (
 	return watched(ctx, store, m.Revision)
 }
 
-// avoidKnownBugs makes a workload avoid the triggers of the target's upstream bugs. It returns the last element of each
-// of their signatures.
-func avoidKnownBugs(t target.Target, w workload.Workload) (variants map[string]bool) {
+// avoidKnownBugs makes a workload avoid the triggers of the target's upstream bugs.
+func avoidKnownBugs(t target.Target, w workload.Workload) {
 	tracked, ok := t.(target.UpstreamBugLister)
 	if !ok {
-		return nil
+		return
 	}
-	variants = map[string]bool{}
 	bugs, _ := tracked.UpstreamBugs()
 	for _, b := range bugs {
 		if a, ok := w.(workload.Avoider); ok {
 			a.Avoid(b.Trigger)
 		}
-		for _, signature := range b.Signatures {
-			variants[path.Base(signature)] = true
-		}
 	}
-	return variants
-}
-
-// provokes reports whether a request can trigger one of the known bugs.
-func provokes(op mvcc.Op, known map[string]bool) bool {
-	if q := op.Range; q != nil {
-		return known["keys-only-without-lease"] && q.KeysOnly || known["negative-revision-refused"] && q.Revision < 0 ||
-			known["limit-before-sort"] && q.DefaultOrder && q.Limit > 0
-	}
-	if op.Txn == nil {
-		return false
-	}
-	open := func(op mvcc.Op) bool { return op.Delete != nil && op.Delete.End == "\x00" }
-	for _, o := range op.Overlaps() {
-		if known["accepted-put-in-open-ended-delete"] && (open(o.Earlier) || open(o.Later)) ||
-			known["accepted-put-before-nested-delete"] && o.Siblings {
-			return true
-		}
-	}
-	inner := slices.Concat(op.Txn.Then, op.Txn.Else)
-	return slices.ContainsFunc(inner, func(op mvcc.Op) bool { return provokes(op, known) })
 }
 
 // watched checks that a watch from a past revision receives all events, and then a progress notification.

@@ -231,7 +231,7 @@ var scalars = map[string]string{
 	"int": "integer", "int64": "integer", "uint16": "integer", "uint32": "integer", "uint64": "integer",
 	"time.Duration": "nanoseconds", "time.Time": "timestamp", "json.RawMessage": "any", "netip.Addr": "string",
 	"fault.Duration": "duration", "fault.Trigger": "string", "checking.Verdict": "string", "history.Kind": "string",
-	"suite.many": "value or list", "reproducer.Step": "string or object",
+	"history.Harm": "string", "suite.many": "value or list", "reproducer.Step": "string or object",
 }
 
 // describe returns the name of the type of a key, and the rows of its fields unless they have a section.

@@ -34,7 +34,13 @@ func ByWeight(fleets map[string]provider.Entry) []string {
 
 // place returns the fleets that meet the test's demands and accept its options. There is at least one.
 func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error) {
-	demands := test.Demands()
+	toProvoke, err := test.DemandsToProvoke(func(trigger string) bool {
+		return s.firstSender(strings.Split(s.Workload, ","), trigger) >= 0
+	})
+	if err != nil {
+		return p, fmt.Errorf("--known-bugs: %w", err)
+	}
+	demands := append(test.Demands(), toProvoke...)
 	if test.Sites.Apart > 0 {
 		demands = append(demands, harness.Demand{Name: "--sites", Needs: []capability.Name{capability.LinkDelay}})
 	}

@@ -162,7 +162,7 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	s.randomSpeed, s.randomTimeout = chosen["speed"] != "", chosen["op-timeout"] != ""
 	workloads := s.Workload
 	if list := chosen["workload"]; list != "" {
-		names := s.suitable(strings.Split(list, ","))
+		names := s.suitable(s.provokingFirst(strings.Split(list, ","), entry))
 		if s.randomSpeed || s.Speed > 1 || s.Parts.Fleets[s.Fleet].MembersOnly {
 			names = s.without(names, capability.Lock)
 		}

@@ -59,6 +59,8 @@ type Spec struct {
 	TargetFlags                   map[string]string
 	Expect                        reports.Expectation
 
+	// FailOnBugs are the known bugs that --known-bugs names.
+	FailOnBugs []string
 	// Lesson is text for the top of the report.
 	Lesson string
 	// Manual lets the user inject faults during the run.
@@ -230,6 +232,7 @@ func (s *Spec) newTest(target Target, chosen []workload.Named, about history.Tes
 		TimeLimit: s.TimeLimit, OpTimeout: s.OpTimeout, LaunchTimeout: s.LaunchTimeout, RecoverTimeout: s.RecoverTimeout,
 		Speed: s.Speed, Seed: s.Seed, Deeds: s.Parts.Nemeses.Deeds(), Restore: s.Restore,
 		FailFast: s.FailFast || s.FailFastOn != "", RecordFailpoints: s.Ledger != "",
+		FailOnBugs: s.FailOnBugs, Supplied: s.supplied() != "",
 	}
 	if len(chosen) == 1 {
 		test.Workload = chosen[0].Workload

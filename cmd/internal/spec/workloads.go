@@ -3,6 +3,7 @@ package spec
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/sunder-dev/sunder"
@@ -56,6 +57,28 @@ func (s *Spec) workloads(target Target) (chosen []workload.Named, err error) {
 		chosen = append(chosen, workload.Named{Name: name, Workload: w})
 	}
 	return chosen, nil
+}
+
+// firstSender returns the index of the first of some workloads that has the requests of a trigger, or -1.
+func (s *Spec) firstSender(names []string, trigger string) int {
+	return slices.IndexFunc(names, func(name string) bool {
+		w, _ := s.workload(name) // the run creates its own, and reports the error
+		a, ok := w.(workload.Avoider)
+		return ok && a.Avoid(trigger)
+	})
+}
+
+// provokingFirst moves a workload that provokes a bug of --known-bugs to the front, where no setting displaces it.
+func (s *Spec) provokingFirst(names []string, entry target.Entry) []string {
+	for _, b := range entry.KnownBugs {
+		if !slices.Contains(s.FailOnBugs, b.Name()) {
+			continue
+		}
+		if i := s.firstSender(names, b.Trigger); i > 0 {
+			return slices.Concat(names[i:i+1], names[:i], names[i+1:])
+		}
+	}
+	return names
 }
 
 func (s *Spec) workload(name string) (workload.Workload, error) {

@@ -25,6 +25,8 @@ type Config struct {
 	Roam, Canaries       bool
 	TimeLimit, OpTimeout time.Duration
 	Seed                 uint64
+	// Provoke is as in [workload.Turn]. It may be set until the clients start.
+	Provoke map[string]time.Duration
 	// Waiters asks for a standing [waiter] at each member.
 	Waiters bool
 	// Companions returns the companions of a workload, and false if it is of a kind that has none.

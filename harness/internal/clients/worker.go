@@ -156,6 +156,7 @@ func (w *worker) turn() workload.Turn {
 	return workload.Turn{
 		Worker: w.index, Rank: w.rank, Seq: w.seq - 1, Calls: int(w.group.calls.Load()),
 		Elapsed: time.Since(w.pool.began), Last: w.last, Seen: w.group.lastSeen, Alone: len(w.pool.groups) == 1,
+		Provoke: w.pool.Provoke,
 	}
 }
 

@@ -123,7 +123,7 @@ func (d *directedDriver) view(seen observe.EventCounts) fault.View {
 	v.Can, v.Active, v.Events = env.capabilities(), active, seen
 	v.Elapsed = time.Since(env.Ledger.Began)
 	v.Seed = env.Seed
-	v.Avoid = env.Avoid
+	v.Avoid, v.Provoke = env.triggers()
 	env.CompleteView(&v)
 	return v
 }

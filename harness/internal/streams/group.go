@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
@@ -33,9 +35,11 @@ type Env struct {
 	Comparer  *observe.Comparer
 	Guard     *panics.Guard
 	Seed      uint64
-	Upgrading bool     // see harness.Test.Upgrades
-	Slow      bool     // faults are the user's commands, or stop nodes gracefully
-	Avoid     []string // see [fault.View].Avoid
+	Upgrading bool // see harness.Test.Upgrades
+	Slow      bool // faults are the user's commands, or stop nodes gracefully
+	// Avoid has the triggers of known bugs that faults leave out. Provoke says from when they aim at some instead.
+	Avoid   []string
+	Provoke map[string]time.Duration
 
 	// StopFaults ends all streams. EndLoad also ends the load.
 	StopFaults, EndLoad context.CancelFunc
@@ -66,8 +70,19 @@ func (e *Env) capabilities() []capability.Name {
 func (e *Env) view(ctx context.Context) fault.View {
 	v := observe.View(ctx, e.Cluster)
 	v.Can = e.capabilities()
-	v.Avoid = e.Avoid
+	v.Avoid, v.Provoke = e.triggers()
 	return v
+}
+
+// triggers returns the triggers of known bugs that faults now avoid, and those that they now provoke.
+func (e *Env) triggers() (avoid, provoke []string) {
+	for trigger, from := range e.Provoke {
+		if time.Since(e.Ledger.Began) >= from {
+			provoke = append(provoke, trigger)
+		}
+	}
+	slices.Sort(provoke)
+	return lists.Filter(e.Avoid, func(trigger string) bool { return !slices.Contains(provoke, trigger) }), provoke
 }
 
 // Group has the running fault streams of a test.

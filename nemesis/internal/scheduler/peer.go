@@ -88,8 +88,13 @@ func transfer(to string) step {
 // failedHandOvers asks a leader to hand over to a follower that cannot take over. The leader must then serve again by
 // itself (Ongaro's thesis 3.10), so nothing is done to it afterwards.
 func failedHandOvers(r *rand.Rand) []step {
-	steps := []step{begin(random.OneOf(r, hang, cutAway), follower), awaitEffect, awaitWrite}
-	for range 1 + r.IntN(3) {
+	return handOversToImpaired(r, random.OneOf(r, hang, cutAway), 1+r.IntN(3))
+}
+
+// handOversToImpaired applies an action to a follower, and requests some transfers to it.
+func handOversToImpaired(r *rand.Rand, by action, transfers int) []step {
+	steps := []step{begin(by, follower), awaitEffect, awaitWrite}
+	for range transfers {
 		steps = append(steps, transfer(follower), awaitLaunched(handOver, leader), sleep(r, 0.1, 1))
 	}
 	return append(steps, healAll, foreground())

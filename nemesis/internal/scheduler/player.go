@@ -21,6 +21,9 @@ type player struct {
 	playing    *play      // nil during an episode
 	since      time.Duration
 	played     time.Duration // how long all finished scenarios took
+
+	provoked     []string   // the triggers of known bugs that it has planned for
+	provocations []scenario // those plans that it has yet to play
 }
 
 // A candidate is a scenario that a run can play.
@@ -54,6 +57,7 @@ func (w *player) Next(r *rand.Rand, v fault.View) fault.Move {
 	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
 		w.endPlay(v) // the next play heals its faults
 	}
+	w.planProvocations(r, v)
 
 	for {
 		if w.playing == nil {
@@ -78,10 +82,16 @@ func (w *player) mustReplace(v fault.View) bool {
 // beginPlay starts a required failover or another scenario, if one is due.
 func (w *player) beginPlay(r *rand.Rand, v fault.View) {
 	var next scenario
+	provokes := false
 	switch {
 	case w.required.urgent(v), w.required.due(v) && len(w.swarm.starved) == 0:
 		w.candidate = nil
 		next = w.required.attempt(v)
+	case len(w.provocations) > 0:
+		provokes = true
+		next = w.provocations[0]
+		w.provocations = w.provocations[1:]
+		w.candidate = &candidate{}
 	case w.scenarioIsDue(v):
 		w.candidate = w.nextScenario(r, v)
 		if w.candidate == nil {
@@ -96,14 +106,14 @@ func (w *player) beginPlay(r *rand.Rand, v fault.View) {
 	}
 
 	c := w.swarm.Catalogue
-	if w.inSearch() {
+	if w.inSearch() || provokes {
 		c = c.withExplicit()
 	}
 	w.since = v.Elapsed
 	w.playing = newPlay(c, r, next)
 	w.playing.leaderless = w.leaderless(v)
 	failsPower := w.candidate == nil && w.required.current.role == all // which needs no steady leader
-	w.playing.brisk = w.inSearch() || failsPower
+	w.playing.brisk = w.inSearch() || failsPower || provokes
 }
 
 // endPlay accounts for the time of a play. That of a required failover is taken from both episodes and scenarios.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
+	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // search gives a run to the [focus] of its turn.
@@ -133,6 +134,7 @@ func (o *overlapping) Next(r *rand.Rand, v fault.View) fault.Move {
 	v.Left = o.deadline - v.Elapsed // only the deadline would release a held goroutine
 	for {
 		if o.playing == nil {
+			o.overlaps.careful = slices.Contains(v.Avoid, target.StalledGoroutines) // the run may only have deferred them
 			o.playing = newPlay(o.Catalogue, r, o.overlaps.scenario)
 			o.playing.leaderless = !slices.Contains(v.Can, capability.Leader) || v.Adapt && len(v.Leaders) == 0
 			o.playing.brisk = true

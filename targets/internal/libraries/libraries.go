@@ -19,7 +19,8 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
 		Link:    "docs/project/findings.md#a-deposed-leader-writes-in-its-successors-term",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.StalledGoroutines, Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
+		Trigger: target.StalledGoroutines, Harm: history.DataLoss,
+		Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
 	},
 	{
 		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
@@ -40,14 +41,14 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		// It has a signature of its own, so that a run which avoids it still rules out other outages.
 		Ref: "hashicorp/raft#696", About: "a transfer of the leadership never ends, and its server refuses all writes",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.RepeatedTransfers, When: precondition.RepeatedTransfers,
+		Trigger: target.RepeatedTransfers, Harm: history.Outage, When: precondition.RepeatedTransfers,
 		Symptom: "recovery/no-recovery", Signatures: []string{"recovery/no-recovery/after-repeated-transfers"},
 	},
 	{
 		Ref: "hashicorp/raft#612", About: "a leader sends no more entries to a follower that had a disk error",
 		Link:    "docs/project/findings.md#a-follower-gets-no-entries-after-a-disk-error",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: history.FollowerDiskErrors, When: precondition.BlockedPipeline,
+		Trigger: history.FollowerDiskErrors, Harm: history.Outage, Narrow: true, When: precondition.BlockedPipeline,
 		Symptom: "recovery/no-recovery/member-behind", Signatures: []string{"recovery/no-recovery/blocked-pipeline"},
 	},
 	{
@@ -77,9 +78,9 @@ const LateConfirmation = "consul/late-confirmation"
 // avoids it still rules out other stale reads.
 func lateConfirmationAs(symptom string) target.UpstreamBug {
 	return target.UpstreamBug{
-		Ref: LateConfirmation, About: "an answer that is older than a consistent read can confirm a deposed leader",
+		Ref: LateConfirmation, About: "a deposed leader can answer a consistent read with old data",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.LateAnswers, When: precondition.LateAnswers,
+		Trigger: target.LateAnswers, Harm: history.WrongAnswer, When: precondition.LateAnswers,
 		Symptom: symptom, Signatures: []string{symptom + "/after-late-answers"},
 	}
 }

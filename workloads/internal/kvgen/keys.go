@@ -103,12 +103,8 @@ func (s *Source) Txn() mvcc.Op {
 		return s.readOnly()
 	}
 	op := s.txnOp(0)
-	if s.NoRevisionBesideWrites && !op.ReadOnly() {
-		for _, inner := range slices.Concat(op.Txn.Then, op.Txn.Else) {
-			if inner.Range != nil {
-				inner.Range.Revision = 0
-			}
-		}
+	for s.hasAvoidedOverlap(op) { // the request has had its flaw, so the next one has none
+		op = s.txnOp(0)
 	}
 	return s.defused(op)
 }

@@ -31,8 +31,8 @@ type Fields struct {
 	Keys int
 	// Alone says that no other workload uses the store, so that a request may cover the whole key space.
 	Alone bool
-	// NoRevisionBesideWrites leaves out the revisions of the ranges at the top level of a transaction that can write.
-	NoRevisionBesideWrites bool
+	// Avoid has the [Triggers] that requests must not have. Call [Fields.LeaveOutTriggers] with each request.
+	Avoid []string
 	// Unique is a value that no other request writes.
 	Unique string
 	// Revision is the newest revision that the client knows. Kept is roughly how many older ones are not compacted.
