@@ -1,7 +1,9 @@
 package harness
 
 import (
+	"cmp"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -22,6 +24,8 @@ type trackedTarget struct {
 func (t trackedTarget) UpstreamBugs() ([]target.UpstreamBug, []string) {
 	return []target.UpstreamBug{t.bug}, t.versions
 }
+
+func (trackedTarget) Can() []capability.Name { return nil }
 
 type avoidingWorkload struct{ workload.Workload }
 
@@ -61,10 +65,10 @@ func TestKnownBugs(t *testing.T) {
 		{"asked to fail", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnKnownBugs = true }, &history.KnownBug{}},
 		{"a broad signature", []string{"v3.4.9"}, func(_ *Test, b *target.UpstreamBug) { b.Narrow = false }, &history.KnownBug{}},
 		{"avoided", []string{"v3.4.9"}, func(_ *Test, b *target.UpstreamBug) { b.Trigger = "request" },
-			&history.KnownBug{Avoided: "request"}},
+			&history.KnownBug{Tolerated: true, Avoided: "request"}},
 		{"avoided by a director", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
 			b.Trigger, t.Lanes = target.StalledGoroutines, []fault.Stream{{Direct: func() fault.Director { return nil }}}
-		}, &history.KnownBug{Avoided: target.StalledGoroutines}},
+		}, &history.KnownBug{Tolerated: true, Avoided: target.StalledGoroutines}},
 		{"a name that power failures keep", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
 			losingNames(t, b, capability.NodeDisk)
 		}, &history.KnownBug{Avoided: target.LostName + "*.db"}},
@@ -104,9 +108,6 @@ func TestKnownBugs(t *testing.T) {
 		{"a planted bug is the likelier cause", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
 			t.About.Bug, b.Narrow = "other", false
 		}, nil},
-		{"never triggered", []string{"v3.4.9"}, func(t *Test, b *target.UpstreamBug) {
-			b.Trigger, b.NeverTriggered, t.FailOnKnownBugs = "request", true, true
-		}, &history.KnownBug{Avoided: "request"}},
 		{"named", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#1"} }, &history.KnownBug{}},
 		{"another is named", []string{"v3.4.9"}, func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#2"} },
 			&history.KnownBug{Tolerated: true}},
@@ -133,4 +134,86 @@ func TestKnownBugs(t *testing.T) {
 			require.Equal(t, []history.KnownBug{b}, test.knownBugs(serverVersions{}, test.avoid))
 		})
 	}
+}
+
+func TestWhenATriggerComes(t *testing.T) {
+	const avoided, always, s = time.Duration(-1), time.Duration(-2), time.Second
+	supplied := func(t *Test, _ *target.UpstreamBug) { t.Supplied = true }
+	mild := func(_ *Test, b *target.UpstreamBug) { b.Harm = history.WrongAnswer }
+	fail := func(t *Test, _ *target.UpstreamBug) { t.FailOnKnownBugs = true }
+	named := func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#1"} }
+	attached := func(t *Test, _ *target.UpstreamBug) { t.About.Attached = true }
+	power := func(t *Test, b *target.UpstreamBug) {
+		losingNames(t, b, capability.NodeDisk)
+		t.Fleet = capableFleet{can: []capability.Name{capability.NodeKill, capability.NodeDisk, capability.NodeFileNames}}
+	}
+	stalls := func(t *Test, b *target.UpstreamBug) {
+		b.Trigger = target.StalledGoroutines
+		t.Fleet = capableFleet{}
+		t.Lanes = []fault.Stream{{Direct: func() fault.Director { return nil }}}
+	}
+	library := func(release string) func(*Test, *target.UpstreamBug) {
+		return func(t *Test, b *target.UpstreamBug) {
+			b.Library, b.LastSeen = "lib", "v1.8.0"
+			if release != "" {
+				t.About.Libraries = map[string]string{"lib": release}
+			}
+		}
+	}
+	type changes = []func(*Test, *target.UpstreamBug)
+
+	for name, c := range map[string]struct {
+		version  string
+		changes  changes
+		from     time.Duration // of 36 s of faults
+		deferred bool
+	}{
+		"where it was seen":             {from: avoided},
+		"with planted bugs":             {"v3.7.5+bugs", nil, avoided, false},
+		"a certain wrong answer":        {"", changes{mild}, avoided, false},
+		"a later release":               {"v3.7.6", nil, 33 * s, true},
+		"a working tree":                {"v3.7.5+source", nil, 33 * s, true},
+		"a program":                     {"", changes{supplied}, 33 * s, true},
+		"a fault comes before requests": {"", changes{supplied, power}, 24 * s, true},
+		"a fault that cannot come":      {"", changes{supplied, stalls}, always, false},
+		"a program's wrong answer":      {"", changes{supplied, mild}, 0, false},
+		"a program's old library":       {"", changes{supplied, library("v1.7.3")}, avoided, false},
+		"a later library":               {"", changes{library("v1.8.1")}, 33 * s, true},
+		"a commit of the library":       {"", changes{library("v1.7.4-0.20250101000000-abcdefabcdef")}, 33 * s, true},
+		"an image's library":            {"", changes{supplied, library("")}, 33 * s, true},
+		"named":                         {"", changes{named}, 0, false},
+		"a named fault":                 {"", changes{named, power}, 0, false},
+		"all fail, and it is a fault":   {"", changes{fail, power}, always, false},
+		"all fail, and it is a request": {"", changes{fail}, 33 * s, false},
+		"attached, later release":       {"v3.7.6", changes{attached}, avoided, false},
+		"attached, and all fail":        {"", changes{attached, fail}, avoided, false},
+		"attached, and named":           {"", changes{attached, named}, 0, false},
+		"attached, no lasting harm":     {"v3.7.6", changes{attached, mild}, 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test := &Test{Workload: avoidingWorkload{}, TimeLimit: 38 * s}
+			b := target.UpstreamBug{Ref: "db#1", LastSeen: "v3.7.5", Trigger: "request", Harm: history.DataLoss}
+			for _, change := range c.changes {
+				change(test, &b)
+			}
+			test.Target = trackedTarget{bug: b, versions: []string{cmp.Or(c.version, "v3.7.5")}}
+
+			known := test.knownBugs(serverVersions{}, test.avoid)
+			require.Len(t, known, 1)
+			require.Equal(t, c.from == avoided, known[0].Avoided == b.Trigger)
+			require.Equal(t, c.deferred, known[0].Deferred == b.Trigger)
+			from, aims := test.provocations(known)[b.Trigger]
+			require.Equal(t, c.from >= 0, aims)
+			require.Equal(t, max(c.from, 0), from)
+		})
+	}
+}
+
+// The program of a release is not always at hand, so its libraries may be unknown.
+func TestAReleaseDeterminesItsLibraries(t *testing.T) {
+	inLibrary := history.KnownBug{Library: "lib", LastSeen: "v9.0.0"}
+	all := []history.KnownBug{inLibrary, {LastSeen: "v1.22.7"}}
+	require.True(t, new(Test).isKnownToHave(inLibrary, all, []string{"v1.21.0", "v1.22.7"}))
+	require.False(t, new(Test).isKnownToHave(inLibrary, all, []string{"v1.22.7", "v1.22.8"}))
+	require.False(t, new(Test).isKnownToHave(inLibrary, all, nil))
 }

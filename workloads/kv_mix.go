@@ -66,18 +66,20 @@ func randomMix(r *rand.Rand) opMix {
 
 // request chooses the next request of a client that is not a watcher.
 func (d kvGenerator) request() mvcc.Op {
+	served := d.last != nil && d.last.Kind == history.OK
+	if served && slices.Contains(d.provoked, kvgen.KeyModifiedTwice) {
+		if op, ok := d.AfterRewrite(d.lastOp, int64(d.last.Answer.Stamp.Revision)); ok {
+			return op
+		}
+	}
 	if d.lastOp.Compact > 0 {
 		return d.atEdge(d.lastOp.Compact)
 	}
 	if lease := d.lost(); kvgen.Grantable(lease) {
 		return d.Grant(lease)
 	}
-	served := d.last != nil && d.last.Kind == history.OK
 	if served {
 		if op, ok := d.AfterLarge(d.lastOp, d.Revision); ok {
-			return op
-		}
-		if op, ok := d.AfterRewrite(d.lastOp, int64(d.last.Answer.Stamp.Revision)); ok {
 			return op
 		}
 	}

@@ -56,3 +56,17 @@ func TestKnownBugFor(t *testing.T) {
 		})
 	}
 }
+
+func TestHarmIsStoredAsAWord(t *testing.T) {
+	for harm, word := range map[Harm]string{WrongRefusal: "wrong-refusal", Outage: "outage", DataLoss: "data-loss"} {
+		text, err := harm.MarshalText()
+		require.NoError(t, err)
+		require.Equal(t, word, string(text))
+		var read Harm
+		require.NoError(t, read.UnmarshalText(text))
+		require.Equal(t, harm, read)
+	}
+	require.Error(t, new(Harm).UnmarshalText([]byte("mild")))
+	_, err := (DataLoss + 1).MarshalText()
+	require.Error(t, err)
+}

@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/sunder-dev/sunder/harness/history"
+	"github.com/sunder-dev/sunder/harness/history/mvcc"
 )
 
 // declared returns a rule of package precondition.
@@ -66,9 +69,23 @@ func losesNames(node string, count int, paths ...string) event {
 	}
 }
 
+// transacted is a transaction that ends at 9 s. It may compare a key, deletes the key k, and puts some key.
+func transacted(t *testing.T, kind history.Kind, compared, put string) event {
+	txn := &mvcc.Txn{Then: []mvcc.Op{{Delete: &mvcc.Delete{Key: "k"}}, {Put: &mvcc.Put{Key: put}}}}
+	if compared != "" {
+		txn.If = []mvcc.Compare{{Key: compared, Field: mvcc.ByVersion, Is: "<"}}
+	}
+	value, _ := json.Marshal(mvcc.Op{Txn: txn})
+	h := &history.History{}
+	require.NoError(t, h.Append(history.Event{At: 8 * s, Kind: history.Invoke, F: "txn", Node: "n1", Value: value}))
+	require.NoError(t, h.Append(history.Event{At: 9 * s, Kind: kind, F: "txn", Node: "n1"}))
+	return func(l *Ledger) { l.calls = h.Calls() }
+}
+
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
 	again := won("n1", 3, 18*s)
+	lost, lostByN2 := losesNames("n1", 1, "snap/9.snap.db"), losesNames("n2", 1, "snap/9.snap.db")
 	isolated, renewed := isolatedFor(9*s, 14*s), expiry(60*s, 70*s, 13*s)
 	return map[*Rule][]boundary{
 		DeposedRevoke: {
@@ -169,13 +186,18 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			begins(2*s, installed(9, s), saved(5, 2*s)), ends(3*s, installed(9, s), saved(5, 2*s), saved(12, 3*s)),
 			needs(saved(8, 2*s), saved(9, 2*s), installed(9, s)), needs(nothing, exited(2*s), installed(9, s), saved(5, 6*s)),
 		},
-		declared("lost-snapshot"): {
-			begins(10*s, snapshot(9*s), losesNames("n1", 1)),
-			needs(losesNames("n1", 1), losesNames("n1", 0), snapshot(9*s)),
-			needs(losesNames("n1", 1, "snap/9.snap.db"), losesNames("n1", 1, "snap/9.snap"), snapshot(9*s)),
-			needs(losesNames("n1", 1), losesNames("n2", 1), snapshot(9*s)),
-			needs(snapshot(-5*s), snapshot(-5*s-1), losesNames("n1", 1)),
-			needs(snapshot(10*s+margin), snapshot(10*s+margin+1), losesNames("n1", 1)),
+		declared("lost-own-snapshot"): {
+			begins(10*s, snapshot(9*s), lost), needs(lost, losesNames("n1", 1, "snap/9.snap"), snapshot(9*s)),
+			needs(lost, losesNames("n1", 1), snapshot(9*s)), needs(lost, lostByN2, snapshot(9*s)),
+			needs(snapshot(-5*s), snapshot(-5*s-1), lost), needs(snapshot(10*s+margin), snapshot(10*s+margin+1), lost),
+			onlyItsNode(func(l *Ledger) { snapshot(9 * s)(l); lost(l) }),
+		},
+		declared("lost-snapshot"): {begins(10*s, snapshot(9*s), lost), needs(lost, lostByN2, snapshot(9*s))},
+		declared("rewritten-key"): {
+			begins(9*s, transacted(t, history.OK, "", "k")),
+			needs(transacted(t, history.OK, "", "k"), transacted(t, history.OK, "", "a")),
+			needs(transacted(t, history.OK, "", "k"), transacted(t, history.Fail, "", "k")),
+			needs(transacted(t, history.OK, "", "k"), transacted(t, history.OK, "c", "k")),
 		},
 		OutdatedSnapshot: {
 			ends(5*s+margin, acked(9, s), sentSnapshot(8, 2*s), snapshot(3*s), sentSnapshot(20, 4*s), snapshot(5*s)),

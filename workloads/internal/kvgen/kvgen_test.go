@@ -56,19 +56,6 @@ func TestOverlapsAreNeverExecuted(t *testing.T) {
 	}
 }
 
-func TestNoRevisionBesideWrites(t *testing.T) {
-	for _, avoid := range []bool{false, true} {
-		s, triggered := source(3), false
-		s.NoRevisionBesideWrites = avoid
-		for range 1000 {
-			op := s.Txn()
-			triggered = triggered || !op.ReadOnly() && slices.ContainsFunc(slices.Concat(op.Txn.Then, op.Txn.Else),
-				func(op mvcc.Op) bool { return op.Range != nil && op.Range.Revision != 0 })
-		}
-		require.Equal(t, !avoid, triggered)
-	}
-}
-
 // A large value is replaced, deleted and watched, and then the client goes on as usual.
 func TestLargeValuesDoNotStay(t *testing.T) {
 	s, store := source(4), &mvcc.Store{Revision: 1}

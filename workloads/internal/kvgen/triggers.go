@@ -88,12 +88,19 @@ func SpareRewrittenKey(w *mvcc.Watch) {
 	}
 }
 
-// Provoking generates a request for a trigger that random requests have seldom or never. It returns false for others.
+// Provoking generates a request for a trigger, which a light load of random requests could miss. It returns false for
+// one that they often have.
 func (s *Source) Provoking(trigger string) (op mvcc.Op, ok bool) {
 	txn := func(ops ...mvcc.Op) mvcc.Op { return mvcc.Op{Txn: &mvcc.Txn{Then: ops}} }
 	key := s.Key()
 	put := mvcc.Op{Put: &mvcc.Put{Key: key, Value: s.Unique}}
 	switch trigger {
+	case KeysOnlyWithLease:
+		return mvcc.Op{Range: &mvcc.Range{Span: All(), KeysOnly: true}}, true
+	case LimitWithoutSortOrder:
+		return mvcc.Op{Range: &mvcc.Range{Span: All(), Limit: 1, Sort: mvcc.ByMod, DefaultOrder: true}}, true
+	case NegativeRevisionInTxn:
+		return txn(mvcc.Op{Range: &mvcc.Range{Key: key, Revision: -2}}), true
 	case PutInOpenEndedDelete:
 		return s.defused(txn(mvcc.Op{Delete: &mvcc.Delete{Key: key, End: openEnd}}, put)), true
 	case PutBeforeNestedDelete:
@@ -106,8 +113,7 @@ func (s *Source) Provoking(trigger string) (op mvcc.Op, ok bool) {
 }
 
 // AfterRewrite returns the next request of the sequence that provokes [KeyModifiedTwice], given the last one and its
-// revision: a transaction that deletes the key and puts it again, and a compaction at that very revision. Any
-// open-ended range then reads the key.
+// revision: a transaction that deletes the key and puts it again, a compaction at that very revision, and a read.
 func (s *Source) AfterRewrite(last mvcc.Op, revision int64) (next mvcc.Op, ok bool) {
 	putsKey := func(op mvcc.Op) bool { return op.Put != nil && op.Put.Key == rewrittenKey }
 	switch {
@@ -117,6 +123,8 @@ func (s *Source) AfterRewrite(last mvcc.Op, revision int64) (next mvcc.Op, ok bo
 		}}}, true
 	case last.Txn != nil && slices.ContainsFunc(last.Txn.Then, putsKey):
 		return mvcc.Op{Compact: revision, Physical: true}, true
+	case last.Physical:
+		return mvcc.Op{Range: &mvcc.Range{Key: rewrittenKey}}, true
 	}
 	return next, false
 }
