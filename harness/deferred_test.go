@@ -57,6 +57,7 @@ func TestTheHistorySaysWhenADeferredTriggerIsAllowed(t *testing.T) {
 		require.LessOrEqual(t, at, load.From+director.views[first].Elapsed)
 		require.Greater(t, at, load.From+director.views[first].Elapsed-time.Second)
 		for i, v := range director.views {
+			require.True(t, v.Defers)
 			require.Equal(t, i < first, slices.Contains(v.Avoid, target.LateAnswers))
 		}
 	})

@@ -57,6 +57,8 @@ type View struct {
 	// Provoke lists those that a [Director] should aim at. A trigger that a run has deferred moves from the first list
 	// to the second.
 	Avoid, Provoke []string
+	// Defers tells a [Director] that the end of the run belongs to such a trigger.
+	Defers bool
 	// Failovers are the failures of the leader that a [Director] must include in the run.
 	Failovers []history.FailureKind
 	// Events says how often each event has happened so far. In the keys, only Event and What are set.

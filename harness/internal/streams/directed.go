@@ -124,6 +124,7 @@ func (d *directedDriver) view(seen observe.EventCounts) fault.View {
 	v.Elapsed = time.Since(env.Ledger.Began)
 	v.Seed = env.Seed
 	v.Avoid, v.Provoke = env.triggers()
+	v.Defers = slices.ContainsFunc(env.Avoid, func(trigger string) bool { return env.Provoke[trigger] > 0 })
 	env.CompleteView(&v)
 	return v
 }

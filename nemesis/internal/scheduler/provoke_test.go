@@ -48,6 +48,16 @@ func TestATriggerIsProvokedSoon(t *testing.T) {
 	}
 }
 
+func TestRequiredFailoversMakeRoomForDeferredTriggers(t *testing.T) {
+	for defers, want := range map[bool]time.Duration{false: latestDue, true: latestDue / 8} {
+		v := ledByN1(3)
+		v.Left, v.Defers, v.Failovers = time.Minute, defers, []history.FailureKind{history.LeaderPartition}
+		var q requiredFailovers
+		q.plan(aRand(), v, false, true)
+		require.Equal(t, want, q.pending[len(q.pending)-1].due)
+	}
+}
+
 func TestASearchWithANarrowFocusKeepsToIt(t *testing.T) {
 	v := ledByN1(3)
 	v.Provoke = []string{target.StalledGoroutines}

@@ -43,6 +43,9 @@ func (q *requiredFailovers) plan(r *rand.Rand, v fault.View, replaces, losesPowe
 	q.planned = true
 
 	latest := max(1, min(latestDue, v.Left-timeFor(len(v.Failovers), v)/2))
+	if v.Defers { // they would otherwise take the time of the deferred triggers
+		latest = max(1, latest/8)
+	}
 	if replaces { // it is short, and later restarts then begin from the changed members
 		q.pending = append(q.pending, requiredFailover{replace, replaced, latest / 4})
 	}
