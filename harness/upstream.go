@@ -46,10 +46,10 @@ func (t *Test) knownBugs(running serverVersions, avoid func(trigger string) bool
 		named := slices.Contains(t.FailOnBugs, b.ID)
 		bearable := !named && !t.FailOnKnownBugs && (b.FixedIn == "" || t.About.Bug != "")
 		b.Tolerated = bearable && b.Narrow
-		endangersUser := t.About.Attached && !named && hasLastingHarm(b)
+		mustBeNamed := t.About.Attached && hasLastingHarm(b) || t.FailOnKnownBugs && b.HidesOthers
 		switch {
 		case b.Trigger == "":
-		case endangersUser || bearable && t.isKnownToHave(b, bugs, versions):
+		case mustBeNamed && !named, bearable && t.isKnownToHave(b, bugs, versions):
 			if avoid(b.Trigger) {
 				b.Avoided = b.Trigger
 			}
@@ -185,8 +185,7 @@ func (t *Test) provocations(known []history.KnownBug) map[string]time.Duration {
 			from[b.Trigger] = 0
 		case isFault && b.Deferred != "":
 			from[b.Trigger] = t.faultTime() - end
-		case !isFault && (b.Deferred != "" || t.FailOnKnownBugs):
-			// Requests act at once, so they come last. They would otherwise leave the faults a broken cluster.
+		case b.Deferred != "": // requests act at once, and would leave the faults a broken cluster
 			from[b.Trigger] = t.faultTime() - end/4
 		}
 	}

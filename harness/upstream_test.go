@@ -140,6 +140,7 @@ func TestWhenATriggerComes(t *testing.T) {
 	const avoided, always, s = time.Duration(-1), time.Duration(-2), time.Second
 	supplied := func(t *Test, _ *target.UpstreamBug) { t.Supplied = true }
 	mild := func(_ *Test, b *target.UpstreamBug) { b.Harm = history.WrongAnswer }
+	hiding := func(_ *Test, b *target.UpstreamBug) { b.HidesOthers = true }
 	fail := func(t *Test, _ *target.UpstreamBug) { t.FailOnKnownBugs = true }
 	named := func(t *Test, _ *target.UpstreamBug) { t.FailOnBugs = []string{"db#1"} }
 	attached := func(t *Test, _ *target.UpstreamBug) { t.About.Attached = true }
@@ -184,7 +185,9 @@ func TestWhenATriggerComes(t *testing.T) {
 		"named":                         {"", changes{named}, 0, false},
 		"a named fault":                 {"", changes{named, power}, 0, false},
 		"all fail, and it is a fault":   {"", changes{fail, power}, always, false},
-		"all fail, and it is a request": {"", changes{fail}, 33 * s, false},
+		"all fail, and it is a request": {"", changes{fail}, always, false},
+		"all fail, but it hides others": {"v3.7.6", changes{fail, hiding}, avoided, false},
+		"it hides others, and is named": {"", changes{fail, hiding, named}, 0, false},
 		"attached, later release":       {"v3.7.6", changes{attached}, avoided, false},
 		"attached, and all fail":        {"", changes{attached, fail}, avoided, false},
 		"attached, and named":           {"", changes{attached, named}, 0, false},

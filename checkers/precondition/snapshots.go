@@ -99,7 +99,7 @@ func olderSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 var LostOwnSnapshot = excuse.DeclarePrecondition(lostSnapshots, excuse.Rule{
 	Name:     "lost-own-snapshot",
 	Checkers: []string{"log", "recovery"},
-	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db",
+	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db, or all unsynced names",
 	Anomaly:  "it cannot start",
 	Node:     "that node",
 	Period:   "from the power failure on",
@@ -116,7 +116,7 @@ var LostSnapshot = excuse.DeclarePrecondition(func(l *excuse.Ledger) []excuse.Wi
 }, excuse.Rule{
 	Name:     "lost-snapshot",
 	Checkers: []string{"state"},
-	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db",
+	Event:    "within 15 s of receiving a snapshot, a node loses a name that ends in .snap.db, or all unsynced names",
 	Anomaly:  "diverged state",
 	Node:     "any",
 	Period:   "from the power failure on",
@@ -128,16 +128,19 @@ func lostSnapshots(l *excuse.Ledger) (all []excuse.Window) {
 	const soon = 15 * time.Second // a simulated disk keeps older renames, but a fault can delay the rename
 	for _, f := range l.Notes().Faults {
 		var seen struct {
+			Lost  map[string]int      `json:"names_lost"`
 			Paths map[string][]string `json:"paths_lost"`
 		}
 		_ = json.Unmarshal(f.Evidence, &seen) // other faults have no such evidence
-		for _, node := range slices.Sorted(maps.Keys(seen.Paths)) {
+		for _, node := range slices.Sorted(maps.Keys(seen.Lost)) {
 			received := func(t history.Observed[history.Step]) bool {
 				recent := f.Began-soon <= t.At && t.At <= excuse.ReadBy(f.InForce)
 				return t.Node == node && t.What.What == history.StepInstalledSnapshot && recent
 			}
-			if slices.ContainsFunc(seen.Paths[node], isReceivedSnapshot) &&
-				slices.ContainsFunc(l.Notes().LoggedSteps, received) {
+			// Only the fault lost-names lists no paths. It undoes every rename that was not synced, as this one is not.
+			lostAll := seen.Lost[node] > 0 && len(seen.Paths[node]) == 0
+			lost := lostAll || slices.ContainsFunc(seen.Paths[node], isReceivedSnapshot)
+			if lost && slices.ContainsFunc(l.Notes().LoggedSteps, received) {
 				all = append(all, excuse.Window{Node: node, From: f.Began, To: history.Never})
 			}
 		}

@@ -61,6 +61,9 @@ type KnownBug struct {
 	// Trigger names what provokes the bug, if a run can leave that out: a fault such as target.StalledGoroutines, or
 	// some requests; see workload.Avoider.
 	Trigger string `json:"-"`
+	// HidesOthers says that the trigger breaks the cluster at once. A run that fails on all known bugs could show no
+	// other after that, so it leaves the trigger out unless the user names this bug.
+	HidesOthers bool `json:"-"`
 	// Harm is the worst that a bug with a trigger does: "wrong-refusal", "wrong-answer", "outage" or "data-loss".
 	Harm Harm `json:"harm,omitempty"`
 

@@ -138,7 +138,7 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 		Ref:   "etcd#22376",
 		About: "a key that one transaction deletes and puts can be lost in a compaction, and members then crash",
 		Since: "v3.5.16", LastSeen: lastSeen, Narrow: true, When: precondition.RewrittenKey,
-		Trigger: "key-modified-twice", Harm: history.DataLoss,
+		Trigger: "key-modified-twice", HidesOthers: true, Harm: history.DataLoss,
 		Signatures: []string{"log/panic/range-failed-to-find-revision-pair"},
 	},
 	{

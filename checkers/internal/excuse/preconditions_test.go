@@ -188,7 +188,8 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 		},
 		declared("lost-own-snapshot"): {
 			begins(10*s, snapshot(9*s), lost), needs(lost, losesNames("n1", 1, "snap/9.snap"), snapshot(9*s)),
-			needs(lost, losesNames("n1", 1), snapshot(9*s)), needs(lost, lostByN2, snapshot(9*s)),
+			needs(losesNames("n1", 1), losesNames("n1", 0), snapshot(9*s)),
+			needs(lost, losesNames("n1", 2, "wal/1.wal"), snapshot(9*s)), needs(lost, lostByN2, snapshot(9*s)),
 			needs(snapshot(-5*s), snapshot(-5*s-1), lost), needs(snapshot(10*s+margin), snapshot(10*s+margin+1), lost),
 			onlyItsNode(func(l *Ledger) { snapshot(9 * s)(l); lost(l) }),
 		},
