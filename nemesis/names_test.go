@@ -38,7 +38,7 @@ func (metadataNode) LoseMetadata(seed uint64, keep []string) (paths []string, er
 	if slices.Contains(keep, "no-hard-links") {
 		return nil, capability.ErrUnsupported
 	}
-	for i := range 20 {
+	for i := range 40 {
 		paths = append(paths, fmt.Sprintf("%d%s/%d", seed, keep, i))
 	}
 	return paths, nil
@@ -72,8 +72,8 @@ func TestLostMetadataIsInTheEvidence(t *testing.T) {
 	} {
 		fake := harnesstest.New(harnesstest.Mistakes{})
 		seen := failPower(t, fake, metadataFleet{fake}, settings)
-		require.Equal(t, map[string]int{"n1": 20, "n2": 20}, seen.Names)
-		require.Len(t, seen.Paths["n1"], 8)
+		require.Equal(t, map[string]int{"n1": 40, "n2": 40}, seen.Names)
+		require.Len(t, seen.Paths["n1"], 32)
 		require.Equal(t, want, [2]string{seen.Paths["n1"][0], seen.Paths["n2"][0]})
 	}
 }
