@@ -22,6 +22,7 @@ func TestANamedBugIsProvokedOrRefused(t *testing.T) {
 		{"etcd --nemesis power", "etcd/lost-rename", child.Valid, "Nemesis: power"},
 		{"etcd --nemesis kill", "etcd/lost-rename", child.Usage, "the nemesis has no fault that provokes"},
 		{"etcd --nodes 1", "etcd/lost-rename", child.Usage, "needs at least 2 nodes"},
+		{"consul --program /bin/sh", "hashicorp/raft#695", child.Usage, "needs a server that sunder builds"},
 		{"consul --nemesis none", "hashicorp/raft#612", child.Usage, "the nemesis has no fault that provokes"},
 	} {
 		args := strings.Fields("run --dry-run --seed 1 --known-bugs fail:" + c.bugs + " --target " + c.flags)

@@ -34,11 +34,9 @@ func ByWeight(fleets map[string]provider.Entry) []string {
 
 // place returns the fleets that meet the test's demands and accept its options. There is at least one.
 func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error) {
-	toProvoke, err := test.DemandsToProvoke(func(trigger string) bool {
-		return s.firstSender(strings.Split(s.Workload, ","), trigger) >= 0
-	})
+	toProvoke, err := s.demandsToProvoke(test)
 	if err != nil {
-		return p, fmt.Errorf("--known-bugs: %w", err)
+		return p, err
 	}
 	demands := append(test.Demands(), toProvoke...)
 	if test.Sites.Apart > 0 {
@@ -87,6 +85,26 @@ func (s *Spec) place(test *harness.Test, system Target) (p Placement, err error)
 		return p, first
 	}
 	return p, nil
+}
+
+// demandsToProvoke returns what a fleet needs for the bugs that --known-bugs names. It returns an error if the test
+// cannot provoke one of them. An opened fleet may lack what its entry has promised, and then counts too.
+func (s *Spec) demandsToProvoke(test *harness.Test) ([]harness.Demand, error) {
+	demands, err := test.DemandsToProvoke(func(trigger string) bool {
+		return s.firstSender(strings.Split(s.Workload, ","), trigger) >= 0
+	})
+	for _, d := range demands {
+		if s.supplied() != "" && slices.Contains(d.Needs, ownBuild) {
+			err = fmt.Errorf("%s needs a server that sunder builds; remove %s", d.Name, s.supplied())
+		}
+	}
+	if err == nil && test.Fleet != nil {
+		err = harness.FitFleet(demands, "the target", test.Target, "fleet "+test.About.Fleet, test.Fleet.Can())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("--known-bugs: %w", err)
+	}
+	return demands, nil
 }
 
 // capableFleets returns the named fleet, or all that meet the demands, in order. If options of some fleets

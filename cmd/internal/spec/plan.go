@@ -291,8 +291,11 @@ func (p *Plan) ruleOut(fleet string, unavailable error) {
 }
 
 // FitSpeed handles an opened fleet whose servers lack fast clocks or settable limits: a randomized speed or limit is
-// reset, and a given one is an error.
+// reset, and a given one is an error. So is a named bug that the fleet turns out to be unable to provoke.
 func (s *Spec) FitSpeed(p *Plan) error {
+	if _, err := s.demandsToProvoke(p.Test); err != nil {
+		return err
+	}
 	if err := s.fitLimits(p); err != nil {
 		return err
 	}
