@@ -53,11 +53,12 @@ func (w *player) hasEpisodes() bool { return w.focus == defaultRun || w.focus ==
 
 func (w *player) Next(r *rand.Rand, v fault.View) fault.Move {
 	w.sawLeader = w.sawLeader || len(v.Leaders) > 0
+	w.planProvocations(r, v)
+	v.Defers = v.Defers || len(w.provocations) > 0 // those of a named bug wait for the failovers too
 	w.required.plan(r, v, w.mustReplace(v), !w.inSearch() && w.swarm.supports(v, "power"))
 	if w.playing != nil && w.candidate != nil && w.required.urgent(v) {
 		w.endPlay(v) // the next play heals its faults
 	}
-	w.planProvocations(r, v)
 
 	for {
 		if w.playing == nil {
@@ -87,7 +88,7 @@ func (w *player) beginPlay(r *rand.Rand, v fault.View) {
 	case w.required.urgent(v), w.required.due(v) && len(w.swarm.starved) == 0:
 		w.candidate = nil
 		next = w.required.attempt(v)
-	case len(w.provocations) > 0:
+	case len(w.provocations) > 0 && len(w.required.pending) == 0: // a failover would interrupt it
 		provokes = true
 		next = w.provocations[0]
 		w.provocations = w.provocations[1:]

@@ -58,6 +58,18 @@ func TestRequiredFailoversMakeRoomForDeferredTriggers(t *testing.T) {
 	}
 }
 
+func TestAProvocationWaitsForTheRequiredFailovers(t *testing.T) {
+	w, v := &player{swarm: newSwarm(builtIn())}, ledByN1(3)
+	v.Left, v.Provoke, v.Failovers = time.Minute, []string{target.StalledGoroutines}, []history.FailureKind{history.LeaderCrash}
+	w.Next(aRand(), v)
+	require.Len(t, w.provocations, 1)
+	require.Less(t, w.required.pending[0].due, latestDue/8)
+
+	w.required.pending = nil
+	w.Next(aRand(), v)
+	require.Empty(t, w.provocations)
+}
+
 func TestASearchWithANarrowFocusKeepsToIt(t *testing.T) {
 	v := ledByN1(3)
 	v.Provoke = []string{target.StalledGoroutines}
