@@ -92,5 +92,16 @@ func serverBugs() []target.Bug {
 					"		if s.IsLeader() && sunderSwitch(\"consul-expiry-not-retried\") {\n			return\n		}\n",
 			}},
 		},
+		{
+			Name: "consul-renewal-without-leader", Layer: "server", Source: "Gray and Cheriton, SOSP 1989",
+			About:    "a server that finds no leader within its hold time confirms the renewal of a session itself",
+			Property: "lease", NotByDefault: true,
+			Edits: []programs.Edit{{
+				Module: consulModule, File: "agent/consul/session_endpoint.go",
+				Old: "ForwardRPC(\"Session.Renew\", args, reply); done {\n",
+				New: "ForwardRPC(\"Session.Renew\", args, reply); done &&\n" +
+					"		!(structs.IsErrNoLeader(err) && sunderSwitch(\"consul-renewal-without-leader\")) {\n",
+			}},
+		},
 	}
 }

@@ -176,5 +176,24 @@ func serverBugs() []target.Bug {
 					"			return w.encoder.flush()\n		}\n",
 			}},
 		},
+		{
+			Name: "etcd-timers-until-successor", Layer: "server", Source: "etcd-io/etcd#15247",
+			About:    "a leader that steps down keeps its leases' timers until it knows its successor",
+			Property: "lease or kv", NotByDefault: true,
+			Edits: []programs.Edit{
+				{
+					Module: serverModule, File: "etcdserver/server.go",
+					Old: "	rh := &raftReadyHandler{\n",
+					New: "	timersRun := false\n	rh := &raftReadyHandler{\n",
+				},
+				{
+					Module: serverModule, File: "etcdserver/server.go",
+					Old: "			if !s.isLeader() {\n				if s.lessor != nil {\n",
+					New: "			timersRun = s.isLeader() ||\n" +
+						"				timersRun && s.getLead() == raft.None && sunderSwitch(\"etcd-timers-until-successor\")\n" +
+						"			if !s.isLeader() {\n				if s.lessor != nil && !timersRun {\n",
+				},
+			},
+		},
 	}
 }

@@ -35,6 +35,7 @@ func (b Bug) NeedsSearch() bool { return b.NotByDefault && len(b.Edits) > 0 }
 
 // afterBenchmark are the bugs that were planted to tune the search, after the benchmark had been chosen.
 var afterBenchmark = []string{
-	"consul-expiry-not-retried", "consul-follower-counted-twice", "consul-wait-outlives-store",
-	"etcd-snapshot-failure-ignored", "etcd-vote-not-synced", "etcd-watch-dropped-silently",
+	"consul-expiry-not-retried", "consul-follower-counted-twice", "consul-renewal-without-leader",
+	"consul-wait-outlives-store", "etcd-snapshot-failure-ignored", "etcd-timers-until-successor",
+	"etcd-vote-not-synced", "etcd-watch-dropped-silently",
 }
