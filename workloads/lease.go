@@ -3,6 +3,7 @@ package workloads
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -113,12 +114,43 @@ func (w *leases) sessionCall(r *rand.Rand, t workload.Turn) (call workload.Call,
 	return grantCall(t, key), true
 }
 
+// holdPatience outlasts the time for which a server holds a call while it has no leader. With their default settings,
+// etcd gives up after 7 s, and Consul within 14 s.
+const holdPatience = 15 * time.Second
+
+// patientCall returns a keep-alive that waits for whatever a server answers in the end, if one is due. A client makes
+// one only after a call without an answer, when its server may have no leader. It renews a lease that the others leave
+// to expire, because only that shows whether the renewal counted.
+func (w *leases) patientCall(r *rand.Rand, t workload.Turn) (call workload.Call, due bool) {
+	unanswered := t.Last != nil && t.Last.Err != nil && !errors.As(t.Last.Err, new(target.Refusal))
+	if !unanswered || r.IntN(3) > 0 {
+		return call, false
+	}
+	for _, i := range r.Perm(w.keys - w.sessions()) {
+		key := w.key(w.sessions() + i)
+		if held, known := heldBy(t, key); known && held%3 == 1 && !w.kept(t, held) && !w.states.awaited(key) {
+			return workload.Call{F: keepAlive, Key: key, Value: number(held), Timeout: holdPatience, Lasting: true}, true
+		}
+	}
+	return call, false
+}
+
+// kept reports whether a lease gets keep-alives at present. Modulo 3, a lease with the value 0 never does, and only one
+// with the value 2 is ever revoked.
+func (w *leases) kept(t workload.Turn, held uint64) bool {
+	phase := uint64(t.Elapsed/w.ttl) + held
+	return held%3 > 0 && phase%cycleTTLs < cycleTTLs/2
+}
+
 func grantCall(t workload.Turn, key string) workload.Call {
 	return workload.Call{F: grant, Key: key, Value: number(uint64(uniqueValue(t)))}
 }
 
 func (w *leases) Next(r *rand.Rand, t workload.Turn) workload.Call {
 	if call, due := w.sessionCall(r, t); due {
+		return call
+	}
+	if call, due := w.patientCall(r, t); due {
 		return call
 	}
 	i := r.IntN(w.keys)
@@ -135,8 +167,7 @@ func (w *leases) Next(r *rand.Rand, t workload.Turn) workload.Call {
 		}
 		return workload.Call{F: read, Key: key, ReadOnly: true}
 	}
-	phase := uint64(t.Elapsed/w.ttl) + held
-	switch kept := held%3 > 0 && phase%cycleTTLs < cycleTTLs/2; {
+	switch kept := w.kept(t, held); {
 	case w.states.awaited(key): // a renewal or a revocation would end a lease that the leader has forgotten
 	case chance < 12 && held%3 == 2 && !kept:
 		return workload.Call{F: revoke, Key: key, Value: number(held)}

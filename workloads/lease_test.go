@@ -113,6 +113,36 @@ func TestOnlyItsOwnerKeepsASessionAlive(t *testing.T) {
 	require.Greater(t, kinds[read], 300, "a probe draws calls until it has a read")
 }
 
+func TestPatientKeepAlives(t *testing.T) {
+	w := someLeases(t)
+	r := rand.New(rand.NewPCG(1, 1))
+	timedOut := &workload.Outcome{Kind: history.Fail, Err: context.DeadlineExceeded}
+	for _, c := range []struct {
+		name    string
+		last    *workload.Outcome
+		held    string
+		patient bool
+	}{
+		{"after a timeout", timedOut, "4", true},
+		{"after an answer", &workload.Outcome{Kind: history.OK}, "4", false},
+		{"after a refusal", &workload.Outcome{Kind: history.Fail, Err: target.Refusal{Reason: history.Taken}}, "4", false},
+		{"others renew the lease", timedOut, "7", false},
+		{"the lease may be revoked", timedOut, "5", false},
+		{"the lease is never renewed", timedOut, "3", false},
+	} {
+		patient := 0
+		for range 300 {
+			if call := w.Next(r, workload.Turn{Last: c.last, Seen: seen(c.held)}); call.Timeout > 0 {
+				require.Equal(t, keepAlive, call.F)
+				require.True(t, call.Lasting, "it must not delay the end of the load")
+				patient++
+			}
+		}
+		require.Equal(t, c.patient, patient > 0, c.name)
+		require.Less(t, patient, 150, c.name)
+	}
+}
+
 // leaser is a client whose calls all end in the same way.
 type leaser struct {
 	err   error
