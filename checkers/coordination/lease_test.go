@@ -456,13 +456,14 @@ func TestAnExpiryDuringARenewal(t *testing.T) {
 		"early-expiry":                {extend("keepalive", 600, 2100), gone(700)},
 		"renewed-after-end":           {extend("keepalive", 1995, 2015), gone(2100), extend("keepalive", 3500, 3505)},
 	} {
-		var events []history.Event
+		events := checktest.FaultEvents(1, time.Second, 3*time.Second, history.Impact{Held: true})
 		for process, c := range append(calls, extend("grant", 0, 10)) {
 			events = append(events, checktest.CallEvents(process, c)...)
 		}
 		slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.At, b.At) })
 		h := &history.History{}
 		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1"}})
+		checktest.AddNote(t, h, 0, history.Controller, history.FPhase, "", history.PhaseLoad)
 		for _, e := range events {
 			require.NoError(t, h.Append(e))
 		}

@@ -14,12 +14,15 @@ import (
 var (
 	DeposedRevoke       = excuse.DeposedRevoke.Precondition()
 	StalledRevoke       = excuse.StalledRevoke.Precondition()
+	QueuedRevoke        = excuse.QueuedRevoke.Precondition()
 	LatePromotion       = excuse.LatePromotion.Precondition()
 	DeposedRenewal      = excuse.DeposedRenewal.Precondition()
 	RetriedExpiry       = excuse.RetriedExpiry.Precondition()
+	LeftoverTimer       = excuse.LeftoverTimer.Precondition()
 	LateRenewal         = excuse.LateRenewal.Precondition()
 	ExpiryDuringRenewal = excuse.ExpiryDuringRenewal.Precondition()
 	ReusedLeaseID       = excuse.ReusedLeaseID.Precondition()
+	FastRefusal         = excuse.FastRefusal.Precondition()
 	OutdatedSnapshot    = excuse.OutdatedSnapshot.Precondition()
 )
 

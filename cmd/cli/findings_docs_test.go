@@ -97,7 +97,6 @@ func TestBugsThatAreOnlyNamed(t *testing.T) {
 		{"etcd@v3.5.7", "watch/broken-watch/event-after-progress", "etcd#15220"},
 		{"consul@v1.22.7", "recovery/no-recovery/member-hangs", "consul/failed-transfer"},
 		{"consul@v1.22.7", "recovery/no-recovery", "consul/sealed-segment"},
-		{"consul@v1.22.7", "lease/broken-lease/early-expiry", "consul/leftover-timer"},
 		{"consul@v1.14.0", "recovery/no-recovery", "hashicorp/raft#697"},
 	} {
 		name, _, _ := strings.Cut(c.target, "@")

@@ -284,7 +284,8 @@ type LastCall struct {
 // Step is a protocol step that a node logged. Coverage goals and explanations use it. It proves no violation.
 type Step struct {
 	// What is "pre-candidate", "candidate", "vote", "follower", "sends-snapshot", "installed-snapshot",
-	// "saved-snapshot" or "started". It is "bug-triggered" if a planted bug has changed a decision of the node.
+	// "saved-snapshot", "started", "expiry-failed" or "barrier-failed". It is "bug-triggered" if a planted bug has
+	// changed a decision of the node.
 	What string `json:"what"`
 	Term uint64 `json:"term,omitempty"` // the term, if the log line has it
 	// For is the node that a vote or a snapshot is for; empty if the log line does not say. The receiver of a snapshot
@@ -309,6 +310,12 @@ const StepBugTriggered = "bug-triggered"
 // StepSavedSnapshot is the value of [Step].What with which a node reports that it has stored a snapshot of its own
 // state. That is not a step of the protocol either; it helps to tell known bugs apart.
 const StepSavedSnapshot = "saved-snapshot"
+
+// These values of [Step].What are failures that help to tell known bugs of Consul's sessions apart.
+const (
+	StepExpiryFailed  = "expiry-failed"  // it could not end a session whose timer had fired, and will try again
+	StepBarrierFailed = "barrier-failed" // it could not commit the entry after which a leader takes up its duties
+)
 
 // StepPreCandidate is the value of [Step].What with which a node reports that it asks whether it could win an election.
 // That changes no term, but shows that the node runs.

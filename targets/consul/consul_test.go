@@ -195,6 +195,8 @@ func TestParseStep(t *testing.T) {
 		{DefaultVersion, `{"@message":"pre-vote successful, starting election","@module":"agent.server.raft","term":7}`, candidate},
 		{DefaultVersion, `{"@message":"Installed remote snapshot","@module":"agent.server.raft"}`, history.Step{What: history.StepInstalledSnapshot}},
 		{DefaultVersion, `{"@message":"installing snapshot on","@module":"agent.server.raft"}`, history.Step{What: history.StepSendsSnapshot}},
+		{DefaultVersion, `{"@message":"Invalidation failed","@module":"agent.server","error":"node is not the leader"}`, history.Step{What: history.StepExpiryFailed}},
+		{DefaultVersion, `{"@message":"failed to wait for barrier","@module":"agent.server"}`, history.Step{What: history.StepBarrierFailed}},
 		{"v1.16.3", `{"@message":"entering candidate state","@module":"agent.http","term":7}`, history.Step{}},
 		{"v1.16.3", `entering candidate state: term=7`, history.Step{}},
 	} {

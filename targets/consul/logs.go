@@ -45,6 +45,12 @@ var logEvents = map[string]string{
 	"installed remote snapshot": history.StepInstalledSnapshot,
 }
 
+// serverFailures maps log messages of the server around Raft to steps (session_ttl.go, leader.go).
+var serverFailures = map[string]string{
+	"Invalidation failed":        history.StepExpiryFailed,
+	"failed to wait for barrier": history.StepBarrierFailed,
+}
+
 // StepKinds implements [target.StepParser].
 func (t *Target) StepKinds() []string { return slices.Sorted(maps.Values(logEvents)) }
 
@@ -56,8 +62,12 @@ func (t *Target) ParseStep(line []byte) (step history.Step, ok bool) {
 		Term    uint64          `json:"term"`
 		Peer    json.RawMessage `json:"peer"` // an ID, but an object in other messages
 	}
-	if json.Unmarshal(line, &decoded) != nil || !strings.HasSuffix(decoded.Module, ".raft") {
+	if json.Unmarshal(line, &decoded) != nil {
 		return step, false
+	}
+	if !strings.HasSuffix(decoded.Module, ".raft") {
+		step.What = serverFailures[decoded.Message]
+		return step, step.What != ""
 	}
 	step = history.Step{What: logEvents[strings.ToLower(decoded.Message)], Term: decoded.Term}
 	switch {

@@ -8,25 +8,27 @@ import (
 // sessionBugs are the part of [upstreamBugs] that concerns sessions.
 var sessionBugs = []target.UpstreamBug{
 	{
-		Ref: "consul/retried-expiry", About: "a leader retries a failed expiry although the session was renewed",
-		LastSeen: lastSeen, Narrow: true, When: precondition.RetriedExpiry, AtMost: "10+5%",
-		Signatures: []string{"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry"},
+		Ref: "consul/retried-expiry", About: "a renewed session ends early when the leader retries an old expiry",
+		LastSeen: lastSeen, Narrow: true, When: precondition.RetriedExpiry, AtMost: "10+5%", Signatures: endedOnRetry,
 	},
 	{
-		Ref: "consul/deposed-renewal", About: "a deposed leader renews a session, and its successor does not learn of that",
+		Ref: "consul/leftover-timer", About: "a renewed session ends early when a server that led briefly leads again",
+		Link: "docs/project/findings.md#consulleftover-timer", MinNodes: 2,
+		LastSeen: lastSeen, Narrow: true, When: precondition.LeftoverTimer, AtMost: "10+2%", Signatures: endedOnRetry,
+	},
+	{
+		Ref: "consul/deposed-renewal", About: "a session ends early because a deposed leader confirmed its renewal",
 		LastSeen: lastSeen, Narrow: true, When: precondition.DeposedRenewal, AtMost: "10+5%",
 		Signatures: []string{"lease/broken-lease/early-expiry-in-handover", "lease/broken-lease/two-leases-in-handover"},
 	},
 	{
-		Ref: "consul/late-renewal", About: "a session is renewed although its end has been proposed",
+		Ref: "consul/late-renewal", About: "a renewal succeeds just after its session expired, and the session still ends",
 		LastSeen: lastSeen, Narrow: true, When: precondition.LateRenewal, AtMost: "10+8%",
 		Signatures: []string{
 			"lease/broken-lease/early-expiry-after-late-renewal", "lease/broken-lease/two-leases-after-late-renewal",
 		},
 	},
-	{
-		Ref: "consul/leftover-timer", About: "a server that led only briefly keeps a session's timer",
-		Link:     "docs/project/findings.md#consulleftover-timer",
-		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"lease/broken-lease/early-expiry"},
-	},
 }
+
+// endedOnRetry are the signatures of a session that ends when a leader retries an expiry.
+var endedOnRetry = []string{"lease/broken-lease/early-expiry-on-retry", "lease/broken-lease/two-leases-on-retry"}

@@ -69,6 +69,7 @@ type Ledger struct {
 	calls   iter.Seq[history.Call]
 	windows map[*Rule]map[string][]Window // by node; sorted and disjoint
 	reigns  []reign                       // see [Ledger.leaders]
+	retries []retry                       // see [Ledger.silentRetries]
 	crashes []crash.Crash                 // see [Ledger.CauseOf]
 	current map[string][]history.Call     // see [Ledger.Applied]
 	excused map[int]*Rule                 // by item

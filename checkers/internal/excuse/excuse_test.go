@@ -493,8 +493,8 @@ func TestQueuedRevocationsOfADeposedLeader(t *testing.T) {
 	const learned, timeout = 14*s + margin, 5*s + 2*10*s
 	slow := func(l *Ledger) { l.notes.Test.Timing = &history.Timing{Election: 10 * s} }
 	for gone, want := range map[time.Duration]*Rule{
-		10*s - margin + timeout - 1: nil, 10*s - margin + timeout: DeposedRevoke,
-		learned + timeout: DeposedRevoke, learned + timeout + 1: nil,
+		10*s - margin + timeout - 1: nil, 10*s - margin + timeout: QueuedRevoke,
+		learned + timeout: QueuedRevoke, learned + timeout + 1: nil,
 	} {
 		e := expiry(5*s, gone, 8*s, gone-s)
 		require.Equal(t, want, run(deposed, slow, succeeded(t, "grant")).Explain(e), gone)

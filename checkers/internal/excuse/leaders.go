@@ -1,6 +1,7 @@
 package excuse
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -46,6 +47,45 @@ func (r reign) steppedDown() time.Duration { return max(r.replaced, r.deposed) }
 // mayLead reports whether the leader may have believed that it led at some time in a period.
 func (r reign) mayLead(from, to time.Duration) bool {
 	return r.won-margin <= to && from <= r.handover().To
+}
+
+// resigned returns a time by which a leader had stopped its leases' timers and refused to renew them. A leader without
+// a quorum logs that it steps down long before it learns of a successor, and acts on that unless it is held up.
+func (l *Ledger) resigned(r reign) time.Duration {
+	steps := l.notes.LoggedSteps
+	for _, t := range steps[sort.Search(len(steps), func(i int) bool { return steps[i].At > r.won }):] {
+		if t.Node == r.node && t.What.What == history.StepFollower && cmp.Or(t.What.Term, r.term) >= r.term {
+			return min(r.steppedDown(), after(l.released(r.node, t.At), margin))
+		}
+	}
+	return r.steppedDown()
+}
+
+// ledDuring reports whether a node may have acted as the leader at some time in a period.
+func (l *Ledger) ledDuring(node string, from, to time.Duration) bool {
+	return slices.ContainsFunc(l.leaders(), func(r reign) bool {
+		return r.node == node && r.mayLead(from, to) && from <= l.resigned(r)
+	})
+}
+
+// heldUp covers the periods in which some goroutines of a node may not run.
+var heldUp = &Rule{windows: func(l *Ledger) []Window {
+	return append(l.stalled(shortStall), l.during(func(t history.Impact) []string {
+		if t.Held { // the impact of a stall at a failpoint does not name the node
+			return []string{AnyNode}
+		}
+		return slices.Concat(t.Paused, t.Frozen, t.Disk)
+	})...)
+}}
+
+// released returns the end of the periods in which a node is held up at about some time, or else that time.
+func (l *Ledger) released(node string, at time.Duration) time.Duration {
+	w, held := l.Find(heldUp, node, at, after(at, margin))
+	for held && at < history.Never {
+		at = after(w.To, 1)
+		w, held = l.Find(heldUp, node, at, at)
+	}
+	return at
 }
 
 // leaders returns the reigns that the claims and statuses of a run show, in order.

@@ -3,26 +3,13 @@ package excuse
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-const (
-	// revokeTimeout is how long etcd's leader tries to revoke an expired lease, with the default election timeout.
-	revokeTimeout = 7 * time.Second
-	// sessionTimer is the number of TTLs without a renewal after which Consul's leader proposes to end a session.
-	sessionTimer = 2
-	// reportLag is the longest delay between a node's loss of leadership and the status that shows it.
-	reportLag = time.Second
-)
-
-// retries are the delays after which a Consul server retries the failed expiry of a session
-// (agent/consul/session_ttl.go, invalidateSession). It does not check whether the session was renewed meanwhile.
-var retries = []time.Duration{
-	10 * time.Second, 30 * time.Second, 70 * time.Second, 150 * time.Second, 310 * time.Second,
-}
+// revokeTimeout is how long etcd's leader tries to revoke an expired lease, with the default election timeout.
+const revokeTimeout = 7 * time.Second
 
 // Renewal is a grant or a keep-alive. Answered is [history.Never] if it is indeterminate.
 type Renewal struct {
@@ -53,38 +40,60 @@ func (e Expiry) granted() time.Duration {
 
 // Explain returns the rule of a known bug whose precondition holds for an early expiry, or nil.
 func (l *Ledger) Explain(e Expiry) *Rule {
-	sessions := l.notes.Test.Has(history.SessionTimers)
+	switch {
+	case !l.mayReachLeader(e.Promise): // in each of these bugs, a leader makes the promise
+		return nil
+	case l.notes.Test.Has(history.SessionTimers):
+		return l.explainSession(e)
+	}
+
 	for _, r := range l.leaders() {
-		handover := r.handover()
-		switch {
-		case !r.survived() || handover.From > e.Gone:
-		case l.renewedByDeposed(r, e):
+		if l.renewedByDeposed(r, e) {
 			return DeposedRenewal
-		case l.due(r, e) > min(handover.To, e.Gone):
-		case sessions && l.retried(r, e):
-			return RetriedExpiry
-		case sessions || l.due(r, e) > r.steppedDown(): // Consul stops its timers later, in a goroutine of its own
-		case (l.revocations(r).overlaps(e.Alive, e.Gone) || l.revokedFromQueue(r, e)) &&
-			!l.isolated(r.node, l.due(r, e), e.Gone):
-			if l.onlyDiskHung(r) {
-				return StalledRevoke
-			}
+		}
+		if !l.revokedByDeposed(r, e) {
+			continue
+		}
+		switch handover := r.handover(); {
+		case l.onlyDiskHung(r):
+			return StalledRevoke
+		case l.Covers(heldUp, r.node, handover.From, handover.To):
 			return DeposedRevoke
 		}
+		return QueuedRevoke
 	}
-	if !sessions && l.promotedLate(e) {
+	switch {
+	case l.promotedLate(e):
 		return LatePromotion
-	}
-	if sessions && l.retriedAfterTransfer(e) {
-		return RetriedExpiry
-	}
-	if sessions && l.lapsedJustBefore(e) {
-		return LateRenewal
-	}
-	if !sessions && l.fellDueDuringRenewal(e) {
+	case l.fellDueDuringRenewal(e):
 		return ExpiryDuringRenewal
 	}
 	return nil
+}
+
+// mayReachLeader reports whether a renewal can have been answered by a node that believed that it led. It is true if
+// the leader of that time is unknown.
+func (l *Ledger) mayReachLeader(p Renewal) bool {
+	return l.LeaderAt(p.Sent) == "" || slices.ContainsFunc(l.leaders(), func(r reign) bool {
+		separates := func(f history.Fault) bool {
+			isCut := func(link history.Link) bool { return slices.Contains(f.Impact.Cut, link) }
+			throughout := f.Confirmed && f.InForce <= p.Sent && p.Answered < f.Healing
+			return throughout && slices.ContainsFunc(history.Link{From: p.Node, To: r.node}.Both(), isCut)
+		}
+		return r.mayLead(p.Sent, p.Answered) && p.Sent <= after(l.resigned(r), margin) &&
+			!slices.ContainsFunc(l.notes.Faults, separates)
+	})
+}
+
+// revokedByDeposed reports whether a lease can have run out on the timer of an etcd leader that had not resigned yet,
+// and whether the request to revoke it can have reached a successor when the lease ended.
+func (l *Ledger) revokedByDeposed(r reign, e Expiry) bool {
+	if !r.survived() || r.handover().From > e.Gone {
+		return false
+	}
+	due := l.due(r, e)
+	arrived := l.revocations(r).overlaps(e.Alive, e.Gone) || l.revokedFromQueue(r, e)
+	return due <= min(l.resigned(r), e.Gone) && arrived && !l.isolated(r.node, due, e.Gone)
 }
 
 // onlyDiskHung reports whether a slow disk was the only fault of a leader during its handover.
@@ -129,8 +138,13 @@ func (l *Ledger) promotedLate(e Expiry) bool {
 }
 
 // fellDueDuringRenewal reports whether the lease's time ran out while the broken promise was being made, and whether it
-// ended as soon as that would explain.
+// ended as soon as that would explain. Unless something holds up the leader, the race lasts for microseconds.
 func (l *Ledger) fellDueDuringRenewal(e Expiry) bool {
+	from, to := e.Promise.Sent, e.Promise.Answered
+	if !l.Covers(heldUp, cmp.Or(l.LeaderAt(from), e.Promise.Node), from, to) && !l.Covers(BusyMachine, AnyNode, from, to) {
+		return false
+	}
+
 	earliest, latest := time.Duration(-1), time.Duration(-1) // of the timer's last start before the promise
 	for _, r := range e.Renewals {
 		if r != e.Promise && r.Answered <= e.Promise.Sent {
@@ -170,7 +184,7 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 	if e.Renewed == 0 { // a grant goes through the log, so every later leader knows of it
 		return false
 	}
-	if l.outstayed(r, e.Promise.Sent) {
+	if !r.survived() || r.handover().From > e.Gone || l.outstayed(r, e.Promise.Sent) {
 		return false
 	}
 	w := l.handoverAt(r, e.Promise.Node)
@@ -185,7 +199,7 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 		timer *= sessionTimer
 	}
 	w.From = l.resumed(r)
-	w.To = min(w.To, r.steppedDown())
+	w.To = min(w.To, l.resigned(r))
 	return w.From <= w.To && w.overlaps(e.Promise.Sent, e.Promise.Answered) && e.Gone >= started+timer
 }
 
@@ -265,115 +279,8 @@ func (l *Ledger) due(r reign, e Expiry) time.Duration {
 	return after(max(e.granted(), renewed), e.TTL)
 }
 
-// retried reports whether the process of a deposed leader led again at a time at which the lease can have ended, and at
-// which it tried to end the leases that had been due.
-func (l *Ledger) retried(r reign, e Expiry) bool {
-	// The first attempt fails when the node stops leading, which may be long before it has a successor.
-	failed := Window{From: l.resumed(r), To: r.handover().To}
-	for _, s := range l.notes.Statuses {
-		if s.Node == r.node && s.At > r.won && s.What.Role != "leader" {
-			failed.From = min(failed.From, s.At-reportLag)
-			break
-		}
-	}
-	return l.retriedFrom(failed, append([]time.Duration{0}, retries...), e, r.reelectedIn)
-}
-
-// retriedAfterTransfer reports whether the timer of a session can have fired while its leader tried to hand over, and
-// whether the session ended when the same process retried that. Such a leader refuses proposals, even if it stays.
-func (l *Ledger) retriedAfterTransfer(e Expiry) bool {
-	for _, f := range l.notes.Faults {
-		if !f.Impact.Transfer || f.Nothing {
-			continue
-		}
-		transfer := Window{From: f.Began, To: min(f.InForce, f.Healed)}
-		for _, fired := range l.lapses(e) {
-			failed := Window{From: max(fired.From, transfer.From), To: min(fired.To, transfer.To)}
-			if failed.From <= failed.To && l.retriedByOwner(failed, e) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// retriedByOwner reports whether the process whose timer caused a failed attempt can have ended the session, in the
-// same reign or a later one. A successor has nothing to retry, because its timers start when it wins.
-func (l *Ledger) retriedByOwner(failed Window, e Expiry) bool {
-	return slices.ContainsFunc(l.leaders(), func(owner reign) bool {
-		ownsTimer := owner.won-margin+sessionTimer*e.TTL <= failed.To && failed.From <= owner.replaced
-		return ownsTimer && l.retriedFrom(failed, retries, e, func(r reign) bool {
-			return r == owner || owner.reelectedIn(r)
-		})
-	})
-}
-
-// retriedFrom reports whether a lease can have ended at one of some delays after a failed attempt, in a reign that
-// qualifies.
-func (l *Ledger) retriedFrom(failed Window, delays []time.Duration, e Expiry, qualifies func(reign) bool) bool {
-	for _, delay := range delays {
-		delay = l.notes.Test.Real(delay)
-		// An attempt takes effect when it is committed, which a fault can delay.
-		attempt := Window{From: failed.From + delay, To: min(after(failed.To, delay), e.Gone)}
-		if attempt.From <= attempt.To && l.Uncovered(AnyFault, attempt.To, max(attempt.To, e.Alive)) <= margin &&
-			e.Alive <= l.drained(AnyNode, attempt.To) && slices.ContainsFunc(l.leaders(), func(r reign) bool {
-			return qualifies(r) && attempt.overlaps(r.won-margin, min(r.replaced, r.ended))
-		}) {
-			return true
-		}
-		if l.survivedAttempt(attempt, e, qualifies) {
-			return false
-		}
-	}
-	return false
-}
-
-// survivedAttempt reports whether a lease outlived a period in which an attempt to end it would have succeeded. Then
-// no retry was pending.
-func (l *Ledger) survivedAttempt(attempt Window, e Expiry, qualifies func(reign) bool) bool {
-	applied := l.drained(AnyNode, attempt.To)
-	if e.Alive <= applied || l.Covers(AnyFault, AnyNode, attempt.From, applied) {
-		return false
-	}
-	return slices.ContainsFunc(l.leaders(), func(r reign) bool {
-		return qualifies(r) && r.won+margin <= attempt.From && applied < min(r.replaced, r.ended)
-	})
-}
-
-// lapses returns the periods in which Consul's timer for a session may have fired.
-func (l *Ledger) lapses(e Expiry) (all []Window) {
-	starts := slices.Clone(e.Renewals)
-	for _, r := range l.leaders() { // a new leader starts all timers again
-		if slices.ContainsFunc(e.Renewals, func(granted Renewal) bool { return granted.Sent < r.won }) {
-			starts = append(starts, Renewal{Sent: r.won - margin, Answered: r.won + margin})
-		}
-	}
-
-	// A session can have thousands of renewals, and usually the very next one resets its timer.
-	renewals := slices.SortedFunc(slices.Values(e.Renewals), func(a, b Renewal) int { return cmp.Compare(a.Sent, b.Sent) })
-	for _, last := range starts {
-		fired := Window{From: last.Sent + sessionTimer*e.TTL, To: after(last.Answered, sessionTimer*e.TTL)}
-		later := sort.Search(len(renewals), func(i int) bool { return renewals[i].Sent > last.Answered })
-		resets := func(r Renewal) bool { return r.Answered < fired.From }
-		if !slices.ContainsFunc(renewals[later:], resets) {
-			all = append(all, fired)
-		}
-	}
-	return all
-}
-
-// lapsedJustBefore reports whether Consul's timer for a session may have fired within a TTL before the promise. Time
-// under faults does not count, because they can keep the proposal to end the session from being applied.
-func (l *Ledger) lapsedJustBefore(e Expiry) bool {
-	return slices.ContainsFunc(l.lapses(e), func(fired Window) bool {
-		return fired.From <= e.Promise.Answered &&
-			l.Uncovered(AnyFault, min(fired.To, e.Promise.Sent), e.Promise.Sent) <= e.TTL &&
-			e.Alive <= l.drained(AnyNode, after(fired.To, margin))
-	})
-}
-
-// PredecessorDue decides [ReusedLeaseID]. A lease was due to expire at due. A grant of its ID was sent at granted. By
-// applied, the leader had applied that grant, or the new lease was found missing.
+// PredecessorDue decides [ReusedLeaseID] and [FastRefusal]. A lease was due to expire at due. A grant of its ID was
+// sent at granted. By applied, the leader had applied that grant, or the new lease was found missing.
 func PredecessorDue(due, granted, applied time.Duration) bool {
 	return granted-revokeTimeout <= due && due <= applied
 }

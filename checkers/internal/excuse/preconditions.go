@@ -13,8 +13,8 @@ var (
 	DeposedRevoke = rule(Rule{
 		Name: "deposed-revoke", Effect: Attributed,
 		Checkers: []string{"lease", "kv"},
-		Event: "a leader's process outlives the next election, and the lease runs out on its timer before it learns " +
-			"of that",
+		Event: "a leader is paused or held up when it is replaced, and the lease runs out on its timer before it has " +
+			"stepped down",
 		Anomaly: "a lease ends early (variant in-handover)",
 		Node:    "any",
 		Period: "from when the old leader runs and can reach a member until 0.5 s after its next grant or " +
@@ -34,6 +34,18 @@ var (
 		Variant:  "in-handover",
 		Clause:   "the leader's disk had hung until it was deposed, and a deposed leader can still end leases",
 	})
+	QueuedRevoke = rule(Rule{
+		Name: "queued-revoke", Effect: Attributed,
+		Checkers: []string{"lease", "kv"},
+		Event: "as for deposed-revoke, if nothing held the leader up; it has stepped down 0.5 s after it logs that it " +
+			"follows",
+		Anomaly: "a lease ends early (variant in-handover)",
+		Node:    "any",
+		Period:  "as for deposed-revoke",
+		Why:     "Such a leader's proposals are lost with its log, unless they still wait, so this has a bound of its own.",
+		Variant: "in-handover",
+		Clause:  "leadership had just changed, and the old leader may still have had revocations to send",
+	})
 	LatePromotion = rule(Rule{
 		Name: "late-promotion", Effect: Attributed,
 		Checkers: []string{"lease", "kv"},
@@ -48,7 +60,7 @@ var (
 	DeposedRenewal = rule(Rule{
 		Name: "deposed-renewal", Effect: Attributed,
 		Checkers: []string{"lease", "kv"},
-		Event: "a leader's process outlives the next election, and a keep-alive is sent before it learns of that; " +
+		Event: "a leader's process outlives the next election, and a keep-alive is sent before it has stepped down; " +
 			"not once it has run in isolation for four election timeouts and 1 s, in which it must step down",
 		Anomaly: "a lease ends early (variant in-handover)",
 		Node:    "any",
@@ -60,19 +72,30 @@ var (
 	RetriedExpiry = rule(Rule{
 		Name: "retried-expiry", Effect: Attributed,
 		Checkers: []string{"lease"},
-		Event: "a session runs out on the timer of a Consul leader that is deposed or tries to hand over, and the same " +
-			"process leads later",
+		Event: "a Consul server that leads, or has just stepped down, logs a failed expiry when the session's timer can " +
+			"have fired; its process leads when a retry is due, and logs no failure for it",
 		Anomaly: "a session ends early (variant on-retry)",
 		Node:    "any",
-		Period:  "0, 10, 30, 70, 150 or 310 s after the handover or the attempt, on the members' clocks",
-		Why:     "Consul retries the expiry until it succeeds, without looking at renewals.",
+		Period:  "0.5 s around that retry, not counting faults",
+		Why:     "Consul retries the expiry after 10, 20, 40, 80 and 160 s, without looking at renewals.",
 		Variant: "on-retry",
-		Clause:  "the leader had been deposed or had tried to hand over, and now retries the expiries that failed then",
+		Clause:  "the leader had logged a failed expiry, and retried it just then",
+	})
+	LeftoverTimer = rule(Rule{
+		Name: "leftover-timer", Effect: Attributed,
+		Checkers: []string{"lease"},
+		Event:    "as for retried-expiry, if a follower logs the first failure within twice the TTL after a failed barrier",
+		Anomaly:  "a session ends early (variant on-retry)",
+		Node:     "any",
+		Period:   "as for retried-expiry",
+		Why:      "A server that loses the leadership before its first barrier does not stop its timers.",
+		Variant:  "on-retry",
+		Clause:   "the leader had kept a timer from a short earlier term, and retried its failed expiry just then",
 	})
 	LateRenewal = rule(Rule{
 		Name: "late-renewal", Effect: Attributed,
 		Checkers: []string{"lease"},
-		Event:    "a Consul session is not renewed for twice its TTL",
+		Event:    "a Consul session is not renewed for twice its TTL, and then by a call that can reach a leader",
 		Anomaly:  "it is renewed, and still ends (variant after-late-renewal)",
 		Node:     "any",
 		Period:   "one TTL, not counting faults, and at most until 0.5 s after a later grant or revocation",
@@ -83,13 +106,14 @@ var (
 	ExpiryDuringRenewal = rule(Rule{
 		Name: "expiry-during-renewal", Effect: Attributed,
 		Checkers: []string{"lease", "kv"},
-		Event:    "an etcd lease falls due while a keep-alive is in flight",
-		Anomaly:  "the keep-alive succeeds, and the lease still ends (variant during-renewal)",
-		Node:     "any",
-		Period:   "at most until 0.5 s after a later grant or revocation",
-		Why:      "The leader does not check again whether the lease has expired, and its revocation is under way.",
-		Variant:  "during-renewal",
-		Clause:   "the lease fell due while the keep-alive was in flight",
+		Event: "an etcd lease falls due while a keep-alive is in flight, and a fault or a busy machine holds up the " +
+			"leader",
+		Anomaly: "the keep-alive succeeds, and the lease still ends (variant during-renewal)",
+		Node:    "any",
+		Period:  "at most until 0.5 s after a later grant or revocation",
+		Why:     "The leader does not check again whether the lease has expired, and its revocation is under way.",
+		Variant: "during-renewal",
+		Clause:  "the lease fell due while the keep-alive was in flight",
 	})
 	ReusedLeaseID = rule(Rule{
 		Name: "reused-lease-id", Effect: Attributed,
@@ -101,6 +125,17 @@ var (
 		Why:      "etcd revokes an expired lease by its ID alone.",
 		Variant:  "of-reused-id",
 		Clause:   "an earlier lease with this ID was due to expire then",
+	})
+	FastRefusal = rule(Rule{
+		Name: "fast-refusal", Effect: Attributed,
+		Checkers: []string{"kv"},
+		Event:    "a lease is due to expire, and a follower grants its ID again, while etcd's gate FastLeaseKeepAlive is on",
+		Anomaly:  "a keep-alive is told that the new lease is gone (variant new-lease-reported-gone)",
+		Node:     "the leader",
+		Period:   "until an answer of the leader shows that it has applied the end of the old lease",
+		Why:      "The leader finds the old lease, so it does not wait for its log, and reports that lease's end.",
+		Variant:  "new-lease-reported-gone",
+		Clause:   "the leader may still have had an expired lease with this ID",
 	})
 	OutdatedSnapshot = rule(Rule{
 		Name: "outdated-snapshot", Effect: Attributed, windows: outdatedSnapshots,

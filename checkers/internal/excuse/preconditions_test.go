@@ -66,18 +66,55 @@ func losesNames(node string, count int, paths ...string) event {
 	}
 }
 
+// logs adds steps of n1.
+func logs(what string, times ...time.Duration) event {
+	return func(l *Ledger) {
+		for _, at := range times {
+			observed(&l.notes.LoggedSteps, "n1", at, history.Step{What: what})
+		}
+	}
+}
+
+func failsExpiry(times ...time.Duration) event { return logs(history.StepExpiryFailed, times...) }
+
+// at moves the broken promise of an expiry to another node.
+func at(node string, e Expiry) Expiry {
+	e.Promise.Node = node
+	return e
+}
+
+// endsSession explains a session of Consul that was renewed at 4 s, and again a second before it ended. n1 leads first.
+func endsSession(gone time.Duration, events ...event) *Rule {
+	return run(append([]event{consul, won("n1", 1, 0)}, events...)...).Explain(expiry(2*s, gone, 4*s, gone-s))
+}
+
 func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
-	due, retried := expiry(5*s, 16*s, 8*s, 15*s), expiry(2*s, 24*s, 8*s, 11*s, 14*s+margin+1, 17*s, 20*s, 23*s)
-	again := won("n1", 3, 18*s)
+	due := expiry(5*s, 16*s, 8*s, 15*s)
+	stuck := held(0, 3*s)
+	// n1 has stepped down by 5 s, and leads again from 15 s on.
+	interlude := func(l *Ledger) {
+		followsAgain(5 * s)(l)
+		succeeds("n2", 2, 6*s)(l)
+		succeeds("n1", 3, 15*s)(l)
+	}
+	failsBarrier := func(at time.Duration) event { return logs(history.StepBarrierFailed, at) }
 	isolated, renewed := isolatedFor(9*s, 14*s), expiry(60*s, 70*s, 13*s)
 	return map[*Rule][]boundary{
 		DeposedRevoke: {
+			explains(run(deposed, held(9*s, 10*s-margin)).Explain(due), run(deposed, held(9*s, 10*s-margin-1)).Explain(due)),
+			explains( // it has logged that it follows, but cannot act on that
+				run(deposed, followsAgain(10*s), held(9*s, 13*s-margin-1)).Explain(due),
+				run(deposed, followsAgain(10*s), held(9*s, 13*s-margin-2)).Explain(due)),
+			explains(run(deposed, pause).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, pause).Explain(expiry(2*s, 12*s-1, 8*s, 11*s))),
+			explains(run(deposed, faultAt(9*s, 13*s, history.Impact{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
+		},
+		QueuedRevoke: {
+			explains(run(deposed).Explain(due), run(deposed, held(9*s, 11*s)).Explain(due)),
+			explains(run(deposed, followsAgain(13*s-margin)).Explain(due), run(deposed, followsAgain(13*s-margin-1)).Explain(due)),
 			explains(run(deposed, unplug).Explain(expiry(3*s, 12*s, 8*s, 11*s)), run(deposed, unplug).Explain(expiry(3*s, 12*s-1, 8*s, 11*s))),
 			explains(run(deposed, cut).Explain(expiry(2*s-1, 11*s, 8*s, 10*s)), run(deposed, cut).Explain(expiry(2*s, 11*s, 8*s, 10*s))),
-			explains(run(deposed, pause).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, pause).Explain(expiry(2*s, 12*s-1, 8*s, 11*s))),
 			explains(run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin, 8*s, 20*s)), run(deposed, succeeded(t, "grant")).Explain(expiry(5*s, 20*s+margin+1, 8*s, 20*s))),
 			explains(run(deposed, exited(10*s+1)).Explain(expiry(2*s, 12*s, 8*s, 11*s)), run(deposed, exited(10*s)).Explain(expiry(2*s, 12*s, 8*s, 11*s))),
-			explains(run(deposed, faultAt(9*s, 13*s, history.Impact{Down: n1, Paused: n1})).Explain(due), run(deposed, faultAt(9*s, 13*s, killed)).Explain(due)),
 			explains(run(deposed).Explain(expiry(6*s, 16*s, 8*s, 15*s)), run(deposed).Explain(expiry(6*s+1, 16*s, 8*s, 15*s))),
 			explains(run(deposed).Explain(expiry(5*s, learned+7*s, 8*s, 20*s)), run(deposed).Explain(expiry(5*s, learned+7*s+1, 8*s, 20*s))),
 			explains(run(deposed).Explain(due), run(deposed, consul).Explain(due)),
@@ -96,6 +133,7 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed, held(0, 12*s), won("n2", 3, 40*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s)), run(deposed, held(0, 12*s), won("n2", 3, 20*s)).Explain(expiry(20*s, 32*s, 5*s, 30*s))),
 		},
 		DeposedRenewal: {
+			explains(run(deposed, followsAgain(13*s-margin)).Explain(renewed), run(deposed, followsAgain(13*s-margin-1)).Explain(renewed)),
 			explains(run(deposed, isolatedFor(11*s+1, 14*s)).Explain(renewed), run(deposed, isolatedFor(11*s, 14*s)).Explain(renewed)),
 			explains(run(deposed, isolatedFor(9*s, 13*s)).Explain(renewed), run(deposed, isolatedFor(9*s, 13*s+1)).Explain(renewed)),
 			explains(run(deposed, isolated, busy).Explain(renewed), run(deposed, isolated).Explain(renewed)),
@@ -111,30 +149,46 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(deposed).Explain(expiry(60*s, 70*s, 10*s+1)), run(deposed, exited(9*s)).Explain(expiry(60*s, 70*s, 10*s+1))),
 		},
 		RetriedExpiry: {
-			explains( // at the second retry, only if a fault can have failed the first
-				run(consul, handsOver(8*s), succeeded(t, "grant"), faultAt(18*s, 19*s, history.Impact{Paused: n1})).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
-				run(consul, handsOver(8*s), succeeded(t, "grant")).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
-			explains( // or if the process did not lead then
-				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 25*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s)),
-				run(consul, handsOver(8*s), succeeded(t, "grant"), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 38*s, 4*s, 37*s))),
-			explains( // by the same process after another election, but not after a restart
-				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
-				run(consul, handsOver(8*s), succeeds("n2", 2, 12*s), exited(13*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains( // nor by one that no longer led when the timer fired
-				run(consul, handsOver(8*s), succeeds("n2", 2, 8*s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)),
-				run(consul, handsOver(8*s), succeeds("n2", 2, s), succeeds("n1", 3, 15*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 8*s+s/5)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s), exited(18*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), exited(18*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(7*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(7*s-1)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s-1, 4*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 7*s, 17*s))),
-			explains(run(consul, handsOver(8*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s)), run(consul, handsOver(8*s), won("n2", 2, 12*s), exited(11*s)).Explain(expiry(2*s, 18*s, 4*s, 17*s))),
-			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul).Explain(retried)),
-			explains(run(deposed, consul, again, exited(25*s)).Explain(retried), run(deposed, consul, again, exited(16*s)).Explain(retried)),
-			explains(run(deposed, consul, again).Explain(expiry(2*s, 25*s, 8*s, 24*s)), run(deposed, consul, again).Explain(expiry(2*s, 25*s+1, 8*s, 24*s))),
-			explains(run(deposed, consul, again).Explain(retried), run(deposed, consul, again).Explain(expiry(2*s, 24*s, 23*s))),
+			explains(endsSession(18*s, failsExpiry(8*s)), endsSession(18*s, transferAt(8*s))),
+			explains(endsSession(18*s-margin, failsExpiry(8*s)), endsSession(18*s-margin-1, failsExpiry(8*s))),
+			explains(endsSession(18*s+margin, failsExpiry(8*s)), endsSession(18*s+margin+1, failsExpiry(8*s))),
+			// A retry that failed has ended nothing. One of two may still have struck.
+			explains(endsSession(18*s, failsExpiry(8*s, 8*s, 18*s)), endsSession(18*s, failsExpiry(8*s, 8*s, 18*s, 18*s))),
+			explains(endsSession(18*s, failsExpiry(8*s, 18*s+s/10+1)), endsSession(18*s, failsExpiry(8*s, 18*s+s/10))),
+			// The delay doubles, but only after a failure, and the sixth failure is the last.
+			explains(endsSession(38*s, failsExpiry(8*s, 18*s)), endsSession(28*s, failsExpiry(8*s, 18*s))),
+			explains(endsSession(38*s, failsExpiry(8*s, 18*s+margin)), endsSession(38*s, failsExpiry(8*s, 18*s+margin+1))),
+			explains(
+				endsSession(318*s, failsExpiry(8*s, 18*s, 38*s, 78*s, 158*s)),
+				endsSession(638*s, failsExpiry(8*s, 18*s, 38*s, 78*s, 158*s, 318*s))),
+			explains(endsSession(25*s, failsExpiry(8*s), faultAt(17*s, 25*s, history.Impact{Paused: n1})), endsSession(25*s, failsExpiry(8*s))),
+			// The same process must lead at the retry.
+			explains(
+				endsSession(18*s, failsExpiry(8*s), succeeds("n2", 2, 12*s), succeeds("n1", 3, 15*s)),
+				endsSession(18*s, failsExpiry(8*s), succeeds("n2", 2, 12*s))),
+			explains(
+				endsSession(18*s, failsExpiry(8*s), succeeds("n1", 2, 15*s)),
+				endsSession(18*s, failsExpiry(8*s), exited(13*s), succeeds("n1", 2, 15*s))),
+			// The first failure must be one that this session's timer can have caused.
+			explains(endsSession(18*s, failsExpiry(8*s)), endsSession(18*s, failsExpiry(8*s-1))),
+			explains(endsSession(18*s, failsExpiry(8*s)), run(consul, won("n1", 1, 0), failsExpiry(8*s)).Explain(expiry(2*s, 18*s, 4*s, 7*s, 17*s))),
+			explains(endsSession(18*s, failsExpiry(8*s)), endsSession(18*s, interlude, failsExpiry(8*s))),
+		},
+		LeftoverTimer: {
+			explains(endsSession(18*s, interlude, failsBarrier(5*s), failsExpiry(8*s)), endsSession(18*s, interlude, failsExpiry(8*s))),
+			explains(
+				endsSession(20*s, interlude, failsBarrier(6*s-margin), failsExpiry(10*s)),
+				endsSession(20*s+1, interlude, failsBarrier(6*s-margin), failsExpiry(10*s+1))),
+			// A timer that fires on a follower for another reason is no known bug at all.
+			decides(endsSession(18*s, failsExpiry(8*s)) != nil, endsSession(18*s, interlude, failsExpiry(8*s)) != nil),
 		},
 		LateRenewal: {
+			explains( // a node that is cut off from the leader has confirmed the renewal itself
+				run(consul, won("n1", 1, 0), cut).Explain(at("n1", expiry(2*s, 12*s, 7*s, 11*s))),
+				run(consul, won("n1", 1, 0), cut).Explain(at("n2", expiry(2*s, 12*s, 7*s, 11*s)))),
+			explains( // or one that had stepped down
+				run(consul, won("n1", 1, 0)).Explain(expiry(2*s, 12*s, 7*s, 11*s)),
+				run(consul, won("n1", 1, 0), followsAgain(9*s)).Explain(expiry(2*s, 12*s, 7*s, 11*s))),
 			explains(run(consul, succeeded(t, "grant")).Explain(expiry(9*s, 20*s+margin, 0, 18*s)), run(consul, succeeded(t, "grant")).Explain(expiry(9*s, 20*s+margin+1, 0, 18*s))),
 			explains(run(consul).Explain(expiry(2*s, 5*s, 0, 4*s)), run(consul).Explain(expiry(2*s, 5*s, 0, 4*s-1))),
 			explains(run(consul).Explain(expiry(2*s, 7*s, 0, 6*s)), run(consul).Explain(expiry(2*s, 7*s, 0, 6*s+1))),
@@ -142,14 +196,17 @@ func preconditionBoundaries(t *testing.T) map[*Rule][]boundary {
 			explains(run(consul).Explain(expiry(2*s, 5*s, 0, 4*s)), run().Explain(expiry(2*s, 5*s, 0, 4*s))),
 		},
 		ExpiryDuringRenewal: {
-			explains(run().Explain(slowRenewal(2*s)), run().Explain(slowRenewal(2*s-1))),
-			explains(run(won("n1", 1, 2*s)).Explain(slowRenewal(2*s)), run(won("n1", 1, 2*s-1)).Explain(slowRenewal(2*s))),
-			explains(run(won("n1", 1, margin)).Explain(expiry(2*s, 2*s, 0, 2*s)), run(won("n1", 1, margin+1)).Explain(expiry(2*s, 2*s, 0, 2*s))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, 2*s-1))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s+1, 0, 2*s+1))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run().Explain(expiry(2*s, 2*s, 0, s, 2*s))),
-			explains(run().Explain(expiry(2*s, 2*s, 0, 2*s)), run(consul).Explain(expiry(2*s, 2*s, 0, 2*s))),
+			explains(run(stuck).Explain(slowRenewal(2*s)), run().Explain(slowRenewal(2*s))),
+			explains(run(busy).Explain(slowRenewal(2*s)), run(held(3*s, 4*s)).Explain(slowRenewal(2*s))),
+			explains(run(stuck).Explain(slowRenewal(2*s)), run(stuck).Explain(slowRenewal(2*s-1))),
+			explains(run(stuck, won("n1", 1, 2*s)).Explain(slowRenewal(2*s)), run(stuck, won("n1", 1, 2*s-1)).Explain(slowRenewal(2*s))),
+			explains(run(stuck, won("n1", 1, margin)).Explain(expiry(2*s, 2*s, 0, 2*s)), run(stuck, won("n1", 1, margin+1)).Explain(expiry(2*s, 2*s, 0, 2*s))),
+			explains(run(stuck).Explain(expiry(2*s, 2*s, 0, 2*s)), run(stuck).Explain(expiry(2*s, 2*s, 0, 2*s-1))),
+			explains(run(stuck).Explain(expiry(2*s, 2*s, 0, 2*s)), run(stuck).Explain(expiry(2*s, 2*s+1, 0, 2*s+1))),
+			explains(run(stuck).Explain(expiry(2*s, 2*s, 0, 2*s)), run(stuck).Explain(expiry(2*s, 2*s, 0, s, 2*s))),
+			explains(run(stuck).Explain(expiry(2*s, 2*s, 0, 2*s)), run(stuck, consul).Explain(expiry(2*s, 2*s, 0, 2*s))),
 		},
+		FastRefusal: {decides(PredecessorDue(11*s, 10*s, 11*s), PredecessorDue(11*s+1, 10*s, 11*s))},
 		ReusedLeaseID: {
 			decides(PredecessorDue(3*s, 10*s, 11*s), PredecessorDue(3*s-1, 10*s, 11*s)),
 			decides(PredecessorDue(11*s, 10*s, 11*s), PredecessorDue(11*s+1, 10*s, 11*s)),

@@ -238,6 +238,50 @@ func TestRenewalAfterRevocation(t *testing.T) {
 	}
 }
 
+// The leader n1 tells a keep-alive that a lease is gone, just after its ID was granted again.
+func TestRefusalOfANewLease(t *testing.T) {
+	const s, ms = time.Second, time.Millisecond
+	lease := &mvcc.Lease{ID: 1, TTL: 5}
+	grant, keepAlive := mvcc.Op{Grant: lease}, mvcc.Op{KeepAlive: lease}
+	at := func(node string, c Call) Call { c.Node = node; return c }
+	old, again := accepted(grant, 1, 0), at("n2", accepted(grant, 1, 5300*ms))
+	gone, taken := refusal(keepAlive, history.Gone, 5400*ms), refusal(grant, history.Taken, 6*s)
+	attached := at("n2", accepted(mvcc.Op{Put: &mvcc.Put{Key: "a", Value: "1", Lease: 1}}, 2, 5350*ms))
+	const named, general = "new-lease-reported-gone", "early-expiry"
+
+	for _, c := range []struct {
+		name, target string
+		calls        []Call
+		want         string
+	}{
+		{"a grant finds it later", "etcd@v3.7.5", []Call{old, again, gone, taken}, named},
+		{"its key stays", "etcd@v3.7.5", []Call{old, again, attached, gone, read("a", "1", 2, 2, 6*s)}, named},
+		{"nothing finds it later", "etcd@v3.7.5", []Call{old, again, gone}, earlyAfterReuse},
+		{"without the gate", "etcd@v3.6.16", []Call{old, again, gone, taken}, general},
+		{"a fresh ID", "etcd@v3.7.5", []Call{again, gone, taken}, general},
+		{"forwarded", "etcd@v3.7.5", []Call{old, again, at("n3", gone), taken}, general},
+		{"the leader granted it", "etcd@v3.7.5", []Call{old, at("n1", again), gone, taken}, general},
+		{"the leader is current", "etcd@v3.7.5", []Call{old, again, at("n1", read("b", "", 0, 1, 5350*ms)), gone, taken}, general},
+		{"the leader had revoked the old lease", "etcd@v3.7.5",
+			[]Call{old, accepted(mvcc.Op{Revoke: lease}, 1, s), again, gone, taken}, general},
+		{"a revoke goes through the log", "etcd@v3.7.5",
+			[]Call{old, again, refusal(mvcc.Op{Revoke: lease}, history.NoLease, 5400*ms), taken}, general},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			for i := range c.calls {
+				c.calls[i].Index = i
+			}
+			r := replay(t.Context(), c.calls, conditionsOf(&history.Notes{
+				Test: &history.Test{Target: c.target}, Claims: []history.Observed[history.Claim]{{Node: "n1", What: history.Claim{Term: 1}}},
+			}))
+			require.NotNil(t, r.Found)
+			require.Equal(t, c.want, r.Found.Variant, r.Found.Why)
+			require.Equal(t, c.want == named, r.Found.Precondition == excuse.FastRefusal.Precondition())
+			require.Len(t, r.Findings, 1, "one wrong answer is one finding")
+		})
+	}
+}
+
 // requireFinding compares the variant of a finding, and the time at which each call of its proof began. A fact that
 // only the sentence has may follow after "; ".
 func requireFinding(t *testing.T, want string, f *Finding) {

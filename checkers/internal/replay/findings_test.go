@@ -264,7 +264,10 @@ func TestAnExpiryDuringARenewal(t *testing.T) {
 		for i := range calls {
 			calls[i].Index = i
 		}
-		r := replay(t.Context(), calls, conditionsOf(&history.Notes{Test: &history.Test{Target: "etcd@v3.6.16"}}))
+		r := replay(t.Context(), calls, conditionsOf(&history.Notes{
+			Test:   &history.Test{Target: "etcd@v3.6.16"},
+			Faults: []history.Fault{{Began: 20 * s, Healed: 26 * s, Impact: history.Impact{Held: true}}},
+		}))
 		require.Equal(t, c.want, r.Found.Variant, "%s: %s", name, r.Found.Why)
 	}
 }

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -71,26 +72,75 @@ func (s *past) attribute(f *Finding, l *leaseLog, stuck *deadEnd) (promise *call
 // the same ID that was due to expire before the leader had applied the new grant. The leader revokes an expired lease
 // by its ID alone, so its request may end the new lease (etcdserver/server.go, revokeExpiredLeases).
 func (s *past) endedByPredecessor(l *leaseLog, c *call, missing time.Duration) bool {
-	steps := slices.Concat(l.steps, l.grants)
-	var grant *call
-	for _, step := range steps {
-		if step.kind == stepGranted && step.call.Begin <= c.Begin && (grant == nil || step.call.Begin > grant.Begin) {
-			grant = step.call
-		}
-	}
-	if grant == nil {
+	latest, ok := l.lastGrant(c)
+	if !ok {
 		return false
 	}
+	grant := latest.call
 	applied := missing
 	for _, later := range s.calls {
 		if later.current() && later.Begin > grant.End && later.End < applied && later.Node == s.excuses.LeaderAt(grant.End) {
 			applied = later.End
 		}
 	}
-	return slices.ContainsFunc(steps, func(step leaseStep) bool {
+	return len(l.dueBefore(grant, applied)) > 0
+}
+
+// lastGrant returns the last grant that began no later than a call.
+func (l *leaseLog) lastGrant(c *call) (grant leaseStep, ok bool) {
+	for _, step := range slices.Concat(l.steps, l.grants) {
+		if step.kind == stepGranted && step.call.Begin <= c.Begin && (!ok || step.call.Begin > grant.call.Begin) {
+			grant, ok = step, true
+		}
+	}
+	return grant, ok
+}
+
+// dueBefore returns the grants and keep-alives before a grant whose TTL ran out shortly before it, or by some time.
+func (l *leaseLog) dueBefore(grant *call, by time.Duration) []leaseStep {
+	return slices.DeleteFunc(slices.Concat(l.steps, l.grants), func(step leaseStep) bool {
 		timed := (step.kind == stepGranted || step.kind == stepRenewed) && step.expiry > step.call.Begin // not waived
-		return timed && step.call.Begin < grant.Begin && excuse.PredecessorDue(step.expiry, grant.Begin, applied)
+		return !timed || step.call.Begin >= grant.Begin || !excuse.PredecessorDue(step.expiry, grant.Begin, by)
 	})
+}
+
+// fastRefusal returns the finding of [excuse.FastRefusal] if a dead end comes from such a keep-alive, or nil. The
+// keep-alive then counts as a stale read of the leader's own state, so that the search can go on.
+func (s *past) fastRefusal(l *leaseLog, stuck *deadEnd) *Finding {
+	for i := range l.steps {
+		step := &l.steps[i]
+		c := step.call
+		blamed := c == stuck.step.call || c == stuck.state.cause
+		if !blamed || step.kind != stepMissing || c.Op.KeepAlive == nil || step.first.at < c.Begin ||
+			!s.excuses.Covers(excuse.FastKeepAlive, c.Node, c.Begin, c.End) {
+			continue
+		}
+		grant, granted := l.lastGrant(c)
+		shown := s.shownBefore(c, l.id)
+		if !granted || grant.call.Node == c.Node || !shown.within(grant.last) {
+			continue
+		}
+
+		// The leader still has an expired lease unless it has renewed it, or has shown a state after its end.
+		mayRemain := func(old leaseStep) bool {
+			return !slices.ContainsFunc(l.steps, func(later leaseStep) bool {
+				renewed := later.kind == stepRenewed && later.call.Begin < grant.call.Begin && later.expiry > c.End
+				ended := later.kind == stepRevoked || later.kind == stepMissing
+				applied := later.last.at < shown.at || later.last.slot < shown.slot
+				return later.first.at > old.call.Begin && (renewed || ended && applied)
+			})
+		}
+		if stale := s.state(shown); stale.at < c.Begin && slices.ContainsFunc(l.dueBefore(grant.call, c.End), mayRemain) {
+			step.first = stale
+			rule := excuse.FastRefusal
+			return &Finding{
+				Variant: rule.Variant, Precondition: rule.Precondition(), Calls: proof(*grant.call, *c), Passed: true,
+				Why: fmt.Sprintf("%s, but lease %d had been granted at %s, and still existed; %s",
+					answered(*c), l.id, seconds(grant.call.Begin), rule.Clause),
+			}
+		}
+	}
+	return nil
 }
 
 // current reports whether a call's node had applied all that was committed before the call began.

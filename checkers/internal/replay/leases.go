@@ -80,21 +80,53 @@ func (s *past) checkLeases(ctx context.Context) (found []*Finding, undecided err
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		for again := true; again; {
-			stuck, err := searchLease(ctx, s.timeline, all[id])
+			l := all[id]
+			stuck, err := s.orderLease(ctx, l)
 			undecided = cmp.Or(undecided, err)
 			if stuck == nil {
 				break
 			}
-			if s.antedateFastRenewals(all[id], stuck.step.last.at) {
-				continue
-			}
 			f := s.leaseFinding(id, stuck)
-			promise := s.attribute(f, all[id], stuck)
-			f.Passed = promise != nil && all[id].waive(promise)
+			if f.Variant != earlyExpiry || !s.livedOn(ctx, l, stuck.step.call) {
+				promise := s.attribute(f, l, stuck)
+				f.Passed = promise != nil && l.waive(promise)
+			}
+			if f.Precondition == "" {
+				f = cmp.Or(s.fastRefusal(l, stuck), f)
+			}
 			found, again = append(found, f), f.Passed
 		}
 	}
 	return found, undecided
+}
+
+// orderLease is like [searchLease], but allows the stale renewals of a leader that does not wait for its log.
+func (s *past) orderLease(ctx context.Context, l *leaseLog) (*deadEnd, error) {
+	for {
+		stuck, err := searchLease(ctx, s.timeline, l)
+		if stuck == nil || !s.antedateFastRenewals(l, stuck.step.last.at) {
+			return stuck, err
+		}
+	}
+}
+
+// livedOn reports whether other answers contradict a call that found a lease missing, whatever its TTL was. The call
+// was then wrong, and no bug that ends leases explains it.
+func (s *past) livedOn(ctx context.Context, l *leaseLog, missed *call) bool {
+	untimed := *l
+	untimed.steps, untimed.grants = slices.Clone(l.steps), slices.Clone(l.grants)
+	for _, steps := range [][]leaseStep{untimed.steps, untimed.grants} {
+		for i := range steps {
+			steps[i].expiry = 0
+		}
+	}
+	stuck, _ := s.orderLease(ctx, &untimed) // if it is undecided, so is the search that follows an attribution
+	if stuck == nil {
+		return false
+	}
+	ended := stuck.state.cause
+	endedMeanwhile := !stuck.state.exists && ended != nil && ended.Begin <= missed.End && missed.Begin <= ended.End
+	return endedMeanwhile || stuck.step.call == missed
 }
 
 // waive ignores the TTL that one grant or keep-alive promised. It reports whether the call had promised one.

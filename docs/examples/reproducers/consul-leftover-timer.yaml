@@ -1,11 +1,12 @@
 # Run this with: sunder repeat FILE. docs/project/findings.md explains the bug.
 version: 1
 about: A server that led too briefly keeps a session's timer, and ends that session when it leads again.
-finding: lease/broken-lease/early-expiry
+finding: lease/broken-lease/early-expiry-on-retry
 target: consul@v1.22.7
 workload: lease
 flags:
   clients: 60
+  known-bugs: fail:consul/leftover-timer,consul/retried-expiry # its transfers provoke both
   nodes: 3
   speed: 5
   time-limit: 42s
