@@ -91,14 +91,9 @@ func TestBugsThatAreOnlyNamed(t *testing.T) {
 	a := app{Catalogue: Default()}
 	for _, c := range []struct{ target, signature, want string }{
 		{"etcd@v3.7.5", "kv/wrong-answer/early-expiry", "etcd/unapplied-grant"},
-		{"etcd@v3.7.5", "recovery/no-recovery/member-hangs", "etcd/unanswered-snapshot"},
 		{"etcd@v3.5.4", "kv/stale-read", "etcd#14370"},
 		{"etcd@v3.5.4", "kv/wrong-answer/revision-made-twice", "etcd#14370"},
 		{"etcd@v3.5.7", "watch/broken-watch/event-after-progress", "etcd#15220"},
-		{"consul@v1.22.7", "recovery/no-recovery/member-hangs", "consul/failed-transfer"},
-		{"consul@v1.22.7", "recovery/no-recovery", "consul/sealed-segment"},
-		{"consul@v1.22.7", "lease/broken-lease/early-expiry", "consul/leftover-timer"},
-		{"consul@v1.14.0", "recovery/no-recovery", "hashicorp/raft#697"},
 	} {
 		name, _, _ := strings.Cut(c.target, "@")
 		bugs := a.Targets[name].KnownBugs

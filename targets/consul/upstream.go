@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/target"
 	"github.com/sunder-dev/sunder/targets/internal/libraries"
@@ -29,14 +30,13 @@ const lastSeen = "v1.22.7"
 
 // upstreamBugs are the known bugs of Consul's releases that sunder can observe. If one has no upstream issue, Ref
 // names it in docs/project/findings.md. That page also has the measurements from which the bounds follow.
-var upstreamBugs = slices.Concat([]target.UpstreamBug{
+var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamBug{
 	{
-		// A summary names only the first bug with a signature, so the bug of the default log store precedes raft#697.
 		Ref: "consul/sealed-segment", About: "a server that crashes at the end of a log segment cannot append",
 		Link:  "docs/project/findings.md#a-crash-at-the-end-of-a-log-segment-stops-a-server",
-		Since: "v1.15.0", LastSeen: lastSeen, Signatures: libraries.CannotAppend,
+		Since: "v1.15.0", LastSeen: lastSeen,
+		Narrow: true, When: precondition.SealedSegment, Signatures: libraries.CannotAppend,
 	},
-}, libraries.HashicorpRaftBugs, []target.UpstreamBug{
 	{
 		Ref: "consul/parent-tombstone", About: "a blocking query on a prefix does not wake when a shorter one is deleted",
 		LastSeen: lastSeen, Narrow: true, Trigger: "delete-above-listing", Harm: history.WrongAnswer,
@@ -56,11 +56,13 @@ var upstreamBugs = slices.Concat([]target.UpstreamBug{
 	{
 		Ref: "consul/failed-transfer", About: "a new leader whose transfer fails refuses consistent reads for a minute",
 		Link:     "docs/project/findings.md#a-failed-transfer-costs-a-new-leader-a-minute",
-		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"recovery/no-recovery/member-hangs"},
+		LastSeen: lastSeen, MinNodes: 2,
+		Narrow: true, When: precondition.FailedBarrier, Signatures: []string{"recovery/no-recovery/member-hangs"},
 	},
 	{
 		Ref: "consul#6852", About: "a server deadlocks after many changes of leader", LastSeen: lastSeen, MinNodes: 2,
-		Link:       "docs/project/findings.md#a-server-deadlocks-after-many-changes-of-leader",
+		Link:   "docs/project/findings.md#a-server-deadlocks-after-many-changes-of-leader",
+		Narrow: true, When: precondition.FullNotifications,
 		Signatures: []string{"recovery/no-recovery/member-behind", "recovery/no-recovery/member-hangs"},
 	},
 }, sessionBugs)

@@ -121,11 +121,11 @@ func resultWith(h *history.History, results []checking.Result, signature string)
 	return first, nil
 }
 
-// Avoided returns the signatures of the known bugs that the run avoided, and that its schedule no longer avoids. A
-// recorded power failure still keeps its names, so a finding with such a bug's signature has another cause.
+// Avoided returns the signatures of the known bugs that the run avoided or deferred, but that its schedule does not.
+// A recorded power failure still keeps its names, so a finding with such a bug's signature has another cause.
 func (r *Run) Avoided() (signatures []string) {
 	for _, b := range r.Test.KnownBugs {
-		if b.Avoided != "" && !strings.HasPrefix(b.Avoided, target.LostName) {
+		if trigger := cmp.Or(b.Avoided, b.Deferred); trigger != "" && !strings.HasPrefix(trigger, target.LostName) {
 			signatures = append(signatures, b.Signatures...)
 		}
 	}

@@ -15,13 +15,9 @@ const hashicorpRaftSeen = "v1.8.0"
 
 // HashicorpRaftBugs are its bugs that sunder can observe.
 var HashicorpRaftBugs = []target.UpstreamBug{
-	{
-		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
-		Link:    "docs/project/findings.md#a-deposed-leader-writes-in-its-successors-term",
-		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.StalledGoroutines, Harm: history.DataLoss,
-		Signatures: []string{"stored/diverged-log", "wire/diverged-log"},
-	},
+	laterTermAs(precondition.EntryOfLaterTerm, "wire/diverged-log"),
+	// If the entry survives, the logs stay different. That must fail a job, and may have another cause.
+	laterTermAs("", "stored/diverged-log", "wire/diverged-log", "log/panic/verification-checksum-failed-in-flight-corruption"),
 	{
 		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Narrow: true, AtMost: "5+2%",
@@ -41,7 +37,7 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 		// It has a signature of its own, so that a run which avoids it still rules out other outages.
 		Ref: "hashicorp/raft#696", About: "a transfer of the leadership never ends, and its server refuses all writes",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen,
-		Trigger: target.RepeatedTransfers, Harm: history.Outage, When: precondition.RepeatedTransfers,
+		Trigger: target.RepeatedTransfers, Harm: history.Outage, Narrow: true, When: precondition.RepeatedTransfers,
 		Symptom: "recovery/no-recovery", Signatures: []string{"recovery/no-recovery/after-repeated-transfers"},
 	},
 	{
@@ -54,16 +50,27 @@ var HashicorpRaftBugs = []target.UpstreamBug{
 	{
 		Ref: "hashicorp/raft#697", About: "a deposed leader installs the same snapshot again and again",
 		Link:    "docs/project/findings.md#a-deposed-leader-installs-the-same-snapshot-again-and-again",
-		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, MinNodes: 2, Signatures: CannotAppend,
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, MinNodes: 2,
+		Narrow: true, When: precondition.SnapshotLoop, Signatures: CannotAppend,
 	},
 	{
 		Ref: "hashicorp/raft/stale-candidate", About: "a candidate that remembers a lost leader refuses all pre-votes",
 		Link:    "docs/project/findings.md#a-candidate-of-hashicorpraft-remembers-a-lost-leader",
 		Library: HashicorpRaft, Since: "v1.7.0", LastSeen: "v1.7.3",
-		Signatures: []string{"recovery/no-recovery/majority-has-no-leader"},
+		Narrow: true, When: precondition.StaleCandidate, Signatures: []string{"recovery/no-recovery/majority-has-no-leader"},
 	},
 	lateConfirmationAs("linear/stale-read"),
 	lateConfirmationAs("linear/reverted-value"),
+}
+
+// laterTermAs returns the entry for some symptoms of hashicorp/raft#695. Without a precondition, it only names them.
+func laterTermAs(when history.Precondition, signatures ...string) target.UpstreamBug {
+	return target.UpstreamBug{
+		Ref: "hashicorp/raft#695", About: "a deposed leader can store a write in its successor's term, and diverge",
+		Link:    "docs/project/findings.md#a-deposed-leader-writes-in-its-successors-term",
+		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Trigger: target.StalledGoroutines, Harm: history.DataLoss,
+		Narrow: when != "", When: when, Signatures: signatures,
+	}
 }
 
 // CannotAppend are the signatures of a member that answers, but takes no entries.

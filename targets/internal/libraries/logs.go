@@ -36,6 +36,7 @@ var HashicorpRaftLogs = &Logs{
 		{history.StepFollower, regexp.MustCompile(`entering [Ff]ollower state`)},
 		{history.StepSendsSnapshot, regexp.MustCompile(`installing snapshot on`)},
 		{history.StepInstalledSnapshot, regexp.MustCompile(`Installed remote snapshot`)},
+		{history.StepRefusedPreVote, regexp.MustCompile(`rejecting pre-vote request since we have a leader`)},
 	},
 	added:   regexp.MustCompile(`[Aa]dded peer.*starting replication`),
 	removed: regexp.MustCompile(`[Rr]emoved (peer.*stopping replication|ourself)`),
