@@ -455,6 +455,7 @@ func TestBoundaries(t *testing.T) {
 	maps.Copy(cases, crashBoundaries(t))
 	maps.Copy(cases, quorumBoundaries(t))
 	maps.Copy(cases, preconditionBoundaries(t))
+	maps.Copy(cases, outageBoundaries())
 
 	for _, r := range Table {
 		t.Run(r.Name, func(t *testing.T) {
