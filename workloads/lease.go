@@ -128,7 +128,9 @@ func (w *leases) patientCall(r *rand.Rand, t workload.Turn) (call workload.Call,
 	}
 	for _, i := range r.Perm(w.keys - w.sessions()) {
 		key := w.key(w.sessions() + i)
-		if held, known := heldBy(t, key); known && held%3 == 1 && !w.kept(t, held) && !w.states.awaited(key) {
+		held, known := heldBy(t, key)
+		// Consul ends a session after two TTLs. A renewal at that time would provoke its known bug.
+		if known && held%3 == 1 && !w.kept(t, held) && w.states.usedWithin(key, w.ttl*7/4) {
 			return workload.Call{F: keepAlive, Key: key, Value: number(held), Timeout: holdPatience, Lasting: true}, true
 		}
 	}

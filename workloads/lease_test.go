@@ -114,22 +114,25 @@ func TestOnlyItsOwnerKeepsASessionAlive(t *testing.T) {
 }
 
 func TestPatientKeepAlives(t *testing.T) {
-	w := someLeases(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	timedOut := &workload.Outcome{Kind: history.Fail, Err: context.DeadlineExceeded}
 	for _, c := range []struct {
 		name    string
 		last    *workload.Outcome
 		held    string
+		age     time.Duration
 		patient bool
 	}{
-		{"after a timeout", timedOut, "4", true},
-		{"after an answer", &workload.Outcome{Kind: history.OK}, "4", false},
-		{"after a refusal", &workload.Outcome{Kind: history.Fail, Err: target.Refusal{Reason: history.Taken}}, "4", false},
-		{"others renew the lease", timedOut, "7", false},
-		{"the lease may be revoked", timedOut, "5", false},
-		{"the lease is never renewed", timedOut, "3", false},
+		{"after a timeout", timedOut, "4", 0, true},
+		{"after an answer", &workload.Outcome{Kind: history.OK}, "4", 0, false},
+		{"after a refusal", &workload.Outcome{Kind: history.Fail, Err: target.Refusal{Reason: history.Taken}}, "4", 0, false},
+		{"the lease may be ending", timedOut, "4", 4 * time.Second, false},
+		{"others renew the lease", timedOut, "7", 0, false},
+		{"the lease may be revoked", timedOut, "5", 0, false},
+		{"the lease is never renewed", timedOut, "3", 0, false},
 	} {
+		w := someLeases(t).(*leases)
+		w.states.update("lease-1", func(k *keyState) { k.used = time.Now().Add(-c.age) })
 		patient := 0
 		for range 300 {
 			if call := w.Next(r, workload.Turn{Last: c.last, Seen: seen(c.held)}); call.Timeout > 0 {

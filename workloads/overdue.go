@@ -72,6 +72,12 @@ func (s *keyStates) awaited(key string) bool {
 	return k != nil && k.awaited
 }
 
+// usedWithin reports whether a client has used a key in the last period of some length.
+func (s *keyStates) usedWithin(key string, d time.Duration) (used bool) {
+	s.update(key, func(k *keyState) { used = !k.awaited && time.Since(k.used) < d })
+	return used
+}
+
 // renewing notes the start of a grant or a keep-alive, and returns the function that notes its end.
 func (w *leases) renewing(key string) (ended func(error)) {
 	w.states.update(key, func(k *keyState) { k.users++ })

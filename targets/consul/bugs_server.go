@@ -96,6 +96,7 @@ func serverBugs() []target.Bug {
 			Name: "consul-renewal-without-leader", Layer: "server", Source: "Gray and Cheriton, SOSP 1989",
 			About:    "a server that finds no leader within its hold time confirms the renewal of a session itself",
 			Property: "lease", NotByDefault: true,
+			ReproduceWith: "--workload lease --nodes 3 --clients 30 --speed 5 --nemesis partition:isolate@one=4s/1s",
 			Edits: []programs.Edit{{
 				Module: consulModule, File: "agent/consul/session_endpoint.go",
 				Old: "ForwardRPC(\"Session.Renew\", args, reply); done {\n",

@@ -180,6 +180,7 @@ func serverBugs() []target.Bug {
 			Name: "etcd-timers-until-successor", Layer: "server", Source: "etcd-io/etcd#15247",
 			About:    "a leader that steps down keeps its leases' timers until it knows its successor",
 			Property: "lease or kv", NotByDefault: true,
+			ReproduceWith: "--workload lease --nodes 3 --nemesis partition:isolate@leader=3s/1s",
 			Edits: []programs.Edit{
 				{
 					Module: serverModule, File: "etcdserver/server.go",

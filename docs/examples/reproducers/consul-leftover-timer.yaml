@@ -23,4 +23,4 @@ schedule:
     - {at: 900ms, for: 100ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
     # Its timers have fired by now. It leads again when it retries their expiries.
     - {at: 6200ms, for: 100ms, leader: n1, fault: {family: move-leader, deeds: [{deed: move-leader, nodes: [n1], with: {to: n2}}]}}
-rate: {hits: 1, tries: 5, fleet: netns, of: sum92e666fbd1}
+rate: {hits: 2, tries: 3, fleet: netns, of: sumc3a1ec0271}
