@@ -255,7 +255,7 @@ func TestRefusalOfANewLease(t *testing.T) {
 		want         string
 	}{
 		{"a grant finds it later", "etcd@v3.7.5", []Call{old, again, gone, taken}, named},
-		{"its key stays", "etcd@v3.7.5", []Call{old, again, attached, gone, read("a", "1", 2, 2, 6*s)}, named},
+		{"its key stays", "etcd@v3.7.5", []Call{old, again, attached, gone, read("b", "", 0, 2, 6*s)}, named},
 		{"nothing finds it later", "etcd@v3.7.5", []Call{old, again, gone}, earlyAfterReuse},
 		{"without the gate", "etcd@v3.6.16", []Call{old, again, gone, taken}, general},
 		{"a fresh ID", "etcd@v3.7.5", []Call{again, gone, taken}, general},
