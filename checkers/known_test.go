@@ -37,9 +37,9 @@ func TestToleratedFindingsHideNoOthers(t *testing.T) {
 		oldLine, old   = `{"ts":"12:00","msg":"index 17 is out of range"}`, "log/panic/index-is-out-of-range"
 		newLine, other = "panic: nil map at 0x4f", "log/panic/panic-nil-map-at"
 	)
-	tolerated := history.KnownBug{Ref: "db#1", About: "it panics", Signatures: []string{old}, Tolerated: true}
+	tolerated := history.KnownBug{Ref: "db#1", About: "it panics", Signatures: []string{old}, Narrow: true, Tolerated: true}
 	fixed, accepted, avoided := tolerated, tolerated, tolerated
-	fixed.Tolerated, fixed.FixedIn = false, "v1.2.3"
+	fixed.Tolerated, fixed.Narrow, fixed.FixedIn = false, false, "v1.2.3"
 	narrow := fixed
 	narrow.Narrow = true
 	accepted.Ref = ""

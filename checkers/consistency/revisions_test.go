@@ -171,9 +171,8 @@ func TestToleratedExpiryInHandover(t *testing.T) {
 		verdict checking.Verdict
 		counted []string
 	}{
-		"alone":          {nil, checking.Valid, nil},
-		"a wrong read":   {[]checktest.Call{answer("range", `{"range":{"key":"x"}}`, `{}`, 9008, 2)}, checking.Invalid, []string{"kv/wrong-answer/wrong-read"}},
-		"the same lease": {[]checktest.Call{answer("revoke", `{"revoke":{"id":3}}`, `{}`, 9008, 2)}, checking.Invalid, []string{"kv/wrong-answer/wrong-lease-state"}},
+		"alone":        {nil, checking.Valid, nil},
+		"a wrong read": {[]checktest.Call{answer("range", `{"range":{"key":"x"}}`, `{}`, 9008, 2)}, checking.Invalid, []string{"kv/wrong-answer/wrong-read"}},
 	} {
 		h, calls := &history.History{}, checktest.HistoryOf(t, slices.Concat(early, c.more)...)
 		checktest.AddNote(t, h, 0, history.Controller, history.FTest, "", history.Test{Nodes: []string{"n1", "n2"}})

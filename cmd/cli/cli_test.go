@@ -102,7 +102,7 @@ func TestBadUsage(t *testing.T) {
 		"no such workload": {[]string{"run", "--workload", "register,regster"}, `unknown workload "regster"`},
 		"two with holders": {[]string{"run", "--workload", "lock,election"}, "lock and election both start client processes"},
 		"fail fast on":     {[]string{"run", "--fail-fast-on", "liner"}, "--fail-fast-on: "},
-		"known bugs":       {[]string{"run", "--known-bugs", "ignore"}, "use tolerate or fail"},
+		"known bugs":       {[]string{"run", "--known-bugs", "ignore"}, "use name, tolerate or fail"},
 		"no signature":     {[]string{"run", "--expect", "finds:linear"}, `"linear" is not a signature`},
 		"twice":            {[]string{"run", "--target", "etcd@v3.6.16,v3.6.16"}, "names a version twice"},
 		"too far":          {[]string{"run", "--target", "etcd@v3.4.30,v3.6.16"}, "a cluster of v3.4.30 cannot run v3.6.16"},

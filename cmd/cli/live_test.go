@@ -47,6 +47,9 @@ var slowFailovers = timetable{warmUp: slowElections.warmUp, hold: 7 * time.Secon
 // run returns the command line of a three-node run that injects faults one after the other. A fault is written as in a
 // schedule, such as "isolate leader"; flags are separated by spaces.
 func (tt timetable) run(t *testing.T, flags string, faults ...string) []string {
+	if !strings.Contains(flags, "--known-bugs") && !strings.Contains(flags, "--expect") {
+		flags += " --known-bugs tolerate" // a released server may meet one of its races
+	}
 	rest := cmp.Or(tt.rest, time.Second)
 	schedule, at := "faults:\n", tt.warmUp
 	for _, fault := range faults {

@@ -75,7 +75,7 @@ func TestRecoveryAfterALongPartition(t *testing.T) {
 func TestTheDefaultRunOfEtcd(t *testing.T) {
 	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
-	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--target", "etcd", "--seed", "1")
+	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--target", "etcd", "--seed", "1", "--known-bugs", "tolerate")
 	require.Contains(t, stdout, "/random-faults seed 1")
 }
 
@@ -131,7 +131,7 @@ func TestFailpointsInNamespaces(t *testing.T) {
   - at 14s failpoint:error:beforeWriteMetaError n3 for 3s
 `), 0o644))
 	stdout, _ := live(t, child.Valid, "run", "-o", t.TempDir(), "--profile", "fixed", "--target", "etcd", "--nodes", "3",
-		"--rate", "400", "--schedule", schedule, "--time-limit", "21s", "--fleet", "netns", "--seed", "1")
+		"--rate", "400", "--schedule", schedule, "--time-limit", "21s", "--fleet", "netns", "--seed", "1", "--known-bugs", "tolerate")
 	h, _, err := input.Open(filepath.Dir(lastLine(stdout)), input.Auto, os.Stderr)
 	require.NoError(t, err)
 	var caught []map[string]string

@@ -128,7 +128,7 @@ func TestRunJSONOutput(t *testing.T) {
 		}
 		page, err := os.ReadFile(index)
 		require.NoError(t, err)
-		require.Contains(t, string(page), "E 1 expected violation", "the bug was planted")
+		require.Contains(t, string(page), "E 1 expected or known violation", "the bug was planted")
 	}
 }
 

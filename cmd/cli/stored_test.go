@@ -135,10 +135,17 @@ func TestStoredRunsOpenWhole(t *testing.T) {
 	})
 }
 
+// The exception is a known bug, with which earlier releases called a run valid.
 func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 	eachStored(t, "run/*", func(t *testing.T, dir string) {
 		document := storedBytes(t, dir, "results.json")
 		written, want := parseResults(t, document)
+		requireExit(t, exitOfVerdict[written.Verdict], "check", dir, "--known-bugs", "tolerate")
+		for _, r := range written.Results {
+			if len(r.Tolerated) > 0 {
+				want[r.Checker], written.Verdict = checking.Invalid, checking.Invalid
+			}
+		}
 		exit := exitOfVerdict[written.Verdict]
 
 		_, checked := parseResults(t, []byte(requireExit(t, exit, "check", dir, "--format", "json")))
@@ -544,9 +551,10 @@ func TestStoredAcceptFiles(t *testing.T) {
 		for _, args := range [][]string{{"check", runs[0]}, strings.Fields(summary.Command)[1:]} {
 			_, stdout, stderr := typed(t, append(args, "--accept", "accept.yaml", "--format", "json")...)
 			r, verdicts := parseResults(t, []byte(stdout))
-			require.Equal(t, checking.Valid, verdicts["log"], stdout+stderr)
+			require.Equal(t, checking.Invalid, verdicts["log"], stdout+stderr)
 			log := r.Results[slices.IndexFunc(r.Results, func(r checking.Result) bool { return r.Checker == "log" })]
 			require.Len(t, log.Tolerated, 1)
+			require.Equal(t, checking.Valid, log.Counted().Verdict)
 			require.Contains(t, stdout, "ticket STORE-12")
 		}
 	})

@@ -40,15 +40,17 @@ func TestGoldenSummaries(t *testing.T) {
 	}
 }
 
-// A default run of etcd has the most to say. The four lines after the summary bring it to 20.
-func TestAValidSummaryFitsOneScreen(t *testing.T) {
+// A default run of etcd has the most to say. The lines about its known bugs are never shortened, and come on top.
+func TestTheSummaryOfKnownBugsIsShort(t *testing.T) {
 	history := filepath.Join(root, "checkers/internal/planting/testdata/etcd-default.jsonl.zst")
 	for _, columns := range []string{"", "100", "200"} { // without a width, the output is a pipe or a CI log
 		t.Setenv("COLUMNS", columns)
-		summary, _, _ := strings.Cut(requireExit(t, child.Valid, "check", history), "\nVALID  ")
-		requireFits(t, summary, 16, 100)
-		require.Contains(t, unwrapped(summary), "known bugs tolerated etcd#13871 (3 times), etcd#22209 (17 times), "+
-			"etcd#22445, etcd/limit-before-sort (3 times)")
+		summary, _, _ := strings.Cut(requireExit(t, child.Invalid, "check", history), "\nINVALID  ")
+		requireFits(t, summary, 16+8, 100)
+		require.Contains(t, unwrapped(summary), "linearizable NO (found by kv) one leader yes")
+		require.Contains(t, unwrapped(summary), "leases/locks yes (checked by lease) watches yes (checked by watch)")
+		require.Contains(t, unwrapped(summary),
+			"17 times: keys-only ranges report keys without their leases; upstream has this bug (etcd#22209)")
 		require.Contains(t, summary, "12 % in stored, 5 % in progress, under 2 % in 4 checkers")
 	}
 }

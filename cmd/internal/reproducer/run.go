@@ -149,11 +149,8 @@ func (r *Run) Seeded(flags Flags) Reproducer {
 	}
 	// Other bugs must not pass for this one. If it only has the same symptom, the run may need another one's trigger.
 	known := r.finding.Known
-	switch {
-	case r.finding.Tolerated && known.Ref == "": // the tries must count it
-		flags = flags.with("accept", "")
-	case r.finding.Tolerated, known != nil && known.Identifiable() && flags["known-bugs"] == "fail":
-		flags = flags.with("known-bugs", "fail:"+known.Name())
+	if known != nil && known.Identifiable() && flags["known-bugs"] == "fail" {
+		flags["known-bugs"] = "fail:" + known.Name()
 	}
 	if input := filepath.Join(r.Dir, ledger.InputFile); exists(input) { // the run may have been moved
 		flags["ledger"] = input

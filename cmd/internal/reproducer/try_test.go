@@ -106,7 +106,7 @@ func TestRepeat(t *testing.T) {
 		"as few faults":   {Rate{Hits: 5, Tries: 5, Avoided: []string{"x#1"}}, []child.Ended{narrowed}, "not reproduced", 5},
 		"one blind try":   {Rate{Hits: 5, Tries: 5}, []child.Ended{idleStep, clean(nil)}, "not reproduced: 5 clean", 6},
 		"an idle step":    {Rate{Hits: 5, Tries: 5}, []child.Ended{idleStep}, "cannot tell: step 1 acted in 0", 3},
-		"tolerated":       {Rate{Hits: 5, Tries: 5}, []child.Ended{tolerated}, "cannot tell: the run showed", 3},
+		"tolerated":       {Rate{Hits: 5, Tries: 5}, []child.Ended{tolerated}, "reproduced", 1},
 		"a shorter load":  {Rate{Hits: 5, Tries: 5}, []child.Ended{cut}, "another violation: no try showed the bug, but 3", 3},
 		"one other bug":   {Rate{Hits: 5, Tries: 5}, []child.Ended{invalid("log/panic/x"), clean(nil)}, "another violation", 5},
 		"a crash":         {Rate{Hits: 5, Tries: 5}, []child.Ended{crashed}, "cannot tell: exit code 255", 3},

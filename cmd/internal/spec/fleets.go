@@ -98,7 +98,7 @@ func (s *Spec) demandsToProvoke(test *harness.Test) ([]harness.Demand, error) {
 			err = fmt.Errorf("%s needs a server that sunder builds; remove %s", d.Name, s.supplied())
 		}
 	}
-	if err == nil && test.Fleet != nil {
+	if err == nil && demands != nil && test.Fleet != nil {
 		err = harness.FitFleet(demands, "the target", test.Target, "fleet "+test.About.Fleet, test.Fleet.Can())
 	}
 	if err != nil {

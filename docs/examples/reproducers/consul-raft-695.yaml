@@ -2,12 +2,28 @@
 version: 1
 about: A deposed leader that is held at a failpoint stores a write in its successor's term, and its log diverges.
 finding: wire/diverged-log
-target: consul@v1.21.0
+target: consul@v1.22.7
 workload: register
-nemesis: random-faults
 flags:
+  clients: 20
   known-bugs: fail:hashicorp/raft#695
   nodes: 3
+  op-timeout: 500ms
+  rate: 300
+  recover-timeout: 8s
   speed: 5
-  time-limit: 5m
-rate: {hits: 1, tries: 1, fleet: netns, of: sum87b0084ab8, avoided: [consul/late-confirmation, "hashicorp/raft#696"]}
+  time-limit: 20s
+schedule:
+  every: 4s
+  faults:
+    # Hold the leader at the start of dispatchLogs, and pause it while it is replaced.
+    - at: 800ms
+      for: 1900ms
+      leader: n1
+      fault: {family: freeze, shape: block, deeds: [{deed: stall-block, nodes: [n1], with: {block: raft.Raft.dispatchLogs~block.940a93}}]}
+    - at 1100ms pause n1 for 1500ms while n1 leads
+    # The delay keeps its followers from refusing it before it has sent the wrong entry.
+    - at: 2400ms
+      for: 800ms
+      leader: n1
+      fault: {family: delay, deeds: [{deed: delay, links: [{from: n1, to: n2}, {from: n1, to: n3}], with: {by: 300ms}}]}
