@@ -66,7 +66,7 @@ func TestBugsOfALogStore(t *testing.T) {
 		server *Target
 		want   []string
 	}{
-		"the default": {&Target{version: DefaultVersion}, []string{sealed, loop}},
+		"the default": {&Target{version: DefaultVersion}, []string{loop, sealed}},
 		"BoltDB":      {&Target{version: DefaultVersion, Flags: []string{`-hcl=raft_logstore { backend="boltdb" }`}}, []string{loop}},
 	} {
 		var names []string
