@@ -20,9 +20,10 @@ type TB interface {
 }
 
 // Require runs a test, and fails t with the reason and the report's path unless the verdict is valid. Like a suite, it
-// passes an invalid run whose violations are all known or accepted bugs, and logs them. If the test sets no Dir, the run
-// is kept under "runs" in the package's directory. That directory changes with each run, so "go test" does not cache the
-// result.
+// passes an invalid run whose violations are all known or accepted bugs, and logs them.
+//
+// If the test sets no Dir, the run is kept under "runs" in the package's directory. That directory changes with each
+// run, so "go test" does not cache the result.
 func Require(t TB, test harness.Test) Outcome {
 	t.Helper()
 	chooseSeed(&test)

@@ -95,7 +95,8 @@ var keepWrites = []string{
 func (r Run) briefWrites() string {
 	var checked, readBack, exceptions bool
 	for _, result := range r.Results {
-		readBack = readBack || result.Checker == "progress" && !result.Unchecked // it requires the final reads
+		finished := !result.Unchecked && result.Partial != checking.StoppedAtFinding
+		readBack = readBack || result.Checker == "progress" && finished // it requires the final reads
 		if result.Unchecked || !result.FindsLostWrites {
 			continue
 		}

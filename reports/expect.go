@@ -168,9 +168,7 @@ func (e Expectation) match(s Summary) string {
 	if !strings.HasPrefix(string(e), lacks+":") {
 		return e.firstNamed(s, s.Signatures)
 	}
-	unproved := func(signature string) bool { return slices.Contains(s.Unproved, signature) }
-	proved := slices.DeleteFunc(slices.Clone(s.Tolerated), unproved)
-	return e.firstNamed(s, slices.Concat(s.Signatures, proved))
+	return e.firstNamed(s, slices.Concat(s.Signatures, s.Proved()))
 }
 
 // firstNamed returns the first of some signatures of a run that the expectation names, or "".

@@ -80,6 +80,12 @@ func (r Run) allKnownBugs() []string {
 	return all
 }
 
+// Proved returns the tolerated signatures for which some finding is certain.
+func (s Summary) Proved() []string {
+	unproved := func(signature string) bool { return slices.Contains(s.Unproved, signature) }
+	return slices.DeleteFunc(slices.Clone(s.Tolerated), unproved)
+}
+
 // unproved returns the tolerated signatures for which no finding is certain.
 func (r Run) unproved() (signatures []string) {
 	proved := map[string]bool{}

@@ -2,8 +2,8 @@ package precondition
 
 import "github.com/sunder-dev/sunder/checkers/internal/excuse"
 
-// EntryOfLaterTerm requires that a deposed leader has sent an entry that it created in its successor's term. The checker
-// wire decides that.
+// EntryOfLaterTerm requires that a deposed leader has sent an entry that it created in its successor's term. The
+// checker wire decides that.
 var EntryOfLaterTerm = excuse.DeclarePrecondition(nil, excuse.Rule{
 	Name:     "entry-of-later-term",
 	Checkers: []string{"wire"},

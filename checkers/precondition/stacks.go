@@ -65,7 +65,7 @@ var SnapshotLoop = declareHang(hasSnapshotLoop, excuse.Rule{
 var UnansweredSnapshot = excuse.DeclarePrecondition(unansweredSnapshots, excuse.Rule{
 	Name:     "unanswered-snapshot",
 	Checkers: []string{"recovery", "wire"},
-	Event:    "the sender's stack dump shows that it waits for the answer to its last snapshot, which a node has installed",
+	Event:    "a stack dump shows that the leader awaits the answer to its last snapshot, which a node has installed",
 	Anomaly:  "a member hangs, or gets no entries",
 	Node:     "that node",
 	Period:   "until the dump",

@@ -86,8 +86,8 @@ var allProperties = []property{
 // violations counts the runs that violated the property.
 func (p property) violations(t reports.Totals) int { return p.of(t).No + p.of(t).Tolerated }
 
-// Violated says how many runs of a job were invalid, and what they violated. It returns "" if none was. Runs that had to
-// find a violation do not count.
+// Violated says how many runs of a job were invalid, and what they violated. It returns "" if none was. Runs that had
+// to find a violation do not count.
 func Violated(s reports.Suite) string {
 	var violated []string
 	invalid := sum(s.Totals, func(t reports.Totals) int { return t.Invalid })

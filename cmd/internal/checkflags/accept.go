@@ -20,7 +20,7 @@ import (
 	"github.com/sunder-dev/sunder/reports"
 )
 
-// acceptFile is the file of findings, which --accept and --pass-despite take. See docs/etcd-consul/nightly.md#known-bugs.
+// acceptFile is the file of findings, which --accept and --pass-despite take. See docs/reference/nights.md#tickets.
 type acceptFile struct {
 	// Findings lists the findings to tolerate, and those that are settled.
 	Findings []acceptedFinding `yaml:"findings"`

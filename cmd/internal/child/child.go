@@ -29,8 +29,8 @@ type Ended struct {
 	CPU time.Duration
 }
 
-// Says returns the verdict of the run apart from known bugs, and whether the exit code agrees with its results. The exit
-// code alone is not enough, because a crash may end with the same code.
+// Says returns the verdict of the run apart from known bugs, and whether the exit code agrees with its results. The
+// exit code alone is not enough, because a crash may end with the same code.
 func (e Ended) Says() (v checking.Verdict, same bool) {
 	if e.Summary == nil {
 		return checking.Unknown, false

@@ -133,7 +133,7 @@ func (p process) agrees() bool {
 func (r Results) judge(expect reports.Expectation) End {
 	s := r.Summary
 	end := End{Violations: r.violations(), Caveats: slices.Clone(s.KnownBugs)}
-	proved := slices.DeleteFunc(slices.Clone(s.Tolerated), func(name string) bool { return slices.Contains(s.Unproved, name) })
+	proved := s.Proved()
 	end.Outcome = reports.Outcome{Server: s.Target, Elapsed: s.Duration, Tolerated: strings.Join(proved, " ")}
 	if !expect.AllowsViolation() {
 		end.KnownBugs = r.describe(proved, true)

@@ -173,7 +173,7 @@ func (t Tester) judge(r Reproducer, end child.Ended) (try Try) {
 		}
 	}
 	// It has shown even if it is a known or accepted bug, and so fails no job.
-	if s != nil && !t.Exact && slices.Contains(s.Tolerated, r.Finding) && !slices.Contains(s.Unproved, r.Finding) {
+	if s != nil && !t.Exact && slices.Contains(s.Proved(), r.Finding) {
 		try.Hit = r.Finding
 	}
 	try.Judged = try.Hit != "" || agrees && end.Trouble == ""

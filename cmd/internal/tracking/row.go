@@ -8,7 +8,8 @@
 // These invariants hold after every night:
 //
 //  1. A hit fails its night, unless a ticket lists its signature and its target, and covers its circumstances and
-//     its [Rate]. If that night does not finish, the next one fails. Rows only group findings, and never extend a ticket.
+//     its [Rate]. If that night does not finish, the next one fails. Rows only group findings, and never extend a
+//     ticket.
 //  2. A hit of a row that is [Closed] or [Settled] fails its night and makes the row [Returned], whatever tickets there
 //     are. Those tickets never apply to it again. The exception is a release that a claim says lacks the fix.
 //  3. A row is [Closed] only if each source has a rate, measured by fresh tries, and enough clean repeats since the

@@ -17,7 +17,9 @@ const hashicorpRaftSeen = "v1.8.0"
 var HashicorpRaftBugs = []target.UpstreamBug{
 	laterTermAs(precondition.EntryOfLaterTerm, "wire/diverged-log"),
 	// If the entry survives, the logs stay different. That must fail a job, and may have another cause.
-	laterTermAs("", "stored/diverged-log", "wire/diverged-log", "log/panic/verification-checksum-failed-in-flight-corruption"),
+	laterTermAs("", "stored/diverged-log", "wire/diverged-log",
+		"log/panic/verification-checksum-failed-in-flight-corruption",
+		"log/panic/verification-checksum-failed-storage-corruption"),
 	{
 		Ref: "consul/falling-term", About: "a heartbeat can lower the term of a server that is entering a new one",
 		Library: HashicorpRaft, LastSeen: hashicorpRaftSeen, Narrow: true, AtMost: "5+2%",
