@@ -75,34 +75,18 @@ func (all Registry) Run(
 			Subject: checking.Thoroughness, Why: fmt.Sprintf("the history is malformed: %v", err)}}
 	}
 
-	views := h.ByWorkload()
-	again := map[int]func(checking.Options) checking.Result{} // by the index of its result
-	for _, name := range names {
-		entry, model, err := all.Find(name)
-		if err != nil {
-			return nil, err
-		}
-		for _, part := range partsFor(name, h, views) {
-			check := func(o checking.Options) checking.Result {
-				r := withFacts(o.Judge(ctx, name, entry.New(o, model), part), entry, model, part, o)
-				if part != h {
-					r.Workload = part.Notes().Test.Workload
-				}
-				return r
-			}
-			again[len(results)] = check
-			results = append(results, check(o))
-		}
+	checks, err := all.checksOf(ctx, h, names)
+	if err != nil {
+		return nil, err
 	}
-
-	entries, spoiled := spoilers(h.Notes(), results), o
-	spoiled.Accepted = slices.Concat(o.Accepted, entries)
-	for i, r := range results {
-		if check := again[i]; check != nil && mayBeSpoiled(r, h.Notes(), entries) {
-			results[i] = check(spoiled)
-		}
+	var own []checking.Result
+	for _, check := range checks {
+		own = append(own, check(o))
 	}
-	passCutShort(results)
+	if err := all.attribute(ctx, h, names, o, own); err != nil {
+		return nil, err
+	}
+	results = append(results, own...)
 
 	// These come last, because two of them depend on the results above.
 	if r, ok := unconfirmed(h.Notes().Findings, results); ok && !h.IsView() {
@@ -115,6 +99,29 @@ func (all Registry) Run(
 		results = append(results, judgePlantedBug(t, results))
 	}
 	return results, nil
+}
+
+// checksOf returns a function for each of the named checkers and each workload that has it.
+func (all Registry) checksOf(
+	ctx context.Context, h *history.History, names []string,
+) (checks []func(checking.Options) checking.Result, _ error) {
+	views := h.ByWorkload()
+	for _, name := range names {
+		entry, model, err := all.Find(name)
+		if err != nil {
+			return nil, err
+		}
+		for _, part := range partsFor(name, h, views) {
+			checks = append(checks, func(o checking.Options) checking.Result {
+				r := withFacts(o.Judge(ctx, name, entry.New(o, model), part), entry, model, part, o)
+				if part != h {
+					r.Workload = part.Notes().Test.Workload
+				}
+				return r
+			})
+		}
+	}
+	return checks, nil
 }
 
 // withFacts adds to a result what its checker declares, so that a report needs no registry.

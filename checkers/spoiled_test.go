@@ -2,6 +2,7 @@ package checkers
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -45,22 +46,37 @@ func TestWhatFollowsAProvokedBugCountsAsItsOwn(t *testing.T) {
 	}
 }
 
-func TestOnlyAnIdentifiedOutageCutsChecksShort(t *testing.T) {
+func TestOnlyAnIdentifiedOutageSpoilsARun(t *testing.T) {
 	for name, c := range map[string]struct {
 		anomaly, ref string
-		reason       checking.Reason
-		want         checking.Verdict
+		want         time.Duration
 	}{
-		"too few calls":      {checking.NoRecovery, "db#1", checking.TestedTooLittle, checking.Valid},
-		"an unexpected exit": {checking.NoRecovery, "db#1", checking.NodeExited, checking.Unknown},
-		"a limit of time":    {checking.NoRecovery, "db#1", checking.Undecided, checking.Unknown},
-		"no outage":          {checking.BrokenLease, "db#1", checking.TestedTooLittle, checking.Unknown},
-		"only accepted":      {checking.NoRecovery, "", checking.TestedTooLittle, checking.Unknown},
+		"an outage":     {checking.NoRecovery, "db#1", time.Second},
+		"no outage":     {checking.BrokenLease, "db#1", history.Never},
+		"only accepted": {checking.NoRecovery, "", history.Never},
 	} {
-		f := checking.Finding{Anomaly: checking.Anomaly{Name: c.anomaly}, Tolerated: true, Known: &history.KnownBug{Ref: c.ref}}
-		results := []checking.Result{{Verdict: checking.Invalid, Findings: []checking.Finding{f}}, {Reason: c.reason}}
-		passCutShort(results)
-		require.Equal(t, checking.Unknown, results[1].Verdict, name)
-		require.Equal(t, c.want, results[1].Counted().Verdict, name)
+		f := checking.Finding{Anomaly: checking.Anomaly{Name: c.anomaly}, From: time.Second, Tolerated: true}
+		f.Known = &history.KnownBug{Ref: c.ref}
+		require.Equal(t, c.want, spoiledFrom(nil, []checking.Result{{Findings: []checking.Finding{f}}}), name)
+	}
+}
+
+func TestABugExplainsOnlyWhatCameAfterIt(t *testing.T) {
+	valid, invalid := checking.Result{Verdict: checking.Valid}, checking.Result{Verdict: checking.Invalid}
+	tooLittle := checking.Result{Reason: checking.TestedTooLittle}
+	progress := checking.Result{Reason: checking.TestedTooLittle, Subject: checking.Thoroughness}
+	for name, c := range map[string]struct {
+		whole, earlier, attributed checking.Result
+		want                       checking.Verdict
+	}{
+		"a later violation":           {invalid, valid, valid, checking.Valid},
+		"an earlier one of that key":  {invalid, invalid, valid, checking.Invalid},
+		"too few calls afterwards":    {tooLittle, valid, tooLittle, checking.Valid},
+		"it had given up before":      {tooLittle, tooLittle, tooLittle, checking.Unknown},
+		"a check that needs the end":  {progress, checking.Result{Reason: checking.CutShort}, progress, checking.Valid},
+		"an exit that nothing caused": {checking.Result{}, valid, checking.Result{Reason: checking.NodeExited}, checking.Unknown},
+	} {
+		r := afterSpoiling(c.whole, c.earlier, func() checking.Result { return c.attributed })
+		require.Equal(t, c.want, r.Counted().Verdict, name)
 	}
 }

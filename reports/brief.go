@@ -101,9 +101,12 @@ func (r Run) briefWrites() string {
 			continue
 		}
 		for _, f := range result.Tolerated {
-			if !slices.Contains(keepWrites, f.Anomaly.Name) || result.Partial != "" {
+			if !slices.Contains(keepWrites, f.Anomaly.Name) {
 				return "may have been lost: the run has the finding " + f.Signature
 			}
+		}
+		if result.Partial == checking.StoppedAtFinding {
+			return "not checked in full: " + result.Name() + " stopped early"
 		}
 		exceptions = exceptions || len(result.Tolerated) > 0 || result.Tally != nil && len(result.Tally.Excused) > 0
 		checked = true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
@@ -11,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
+	"github.com/sunder-dev/sunder/checkers/precondition"
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
@@ -26,6 +28,7 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 	notes := h.Notes()
 	votes := newStoredVotes(notes)
 	entries := storedEntries{notes: notes.Stored, blocks: map[blockKey]*entryBlock{}}
+	entries.overwritten = overwrittenEntries(notes)
 	var found []checking.Violation
 	add := func(f *checking.Finding) {
 		if f != nil {
@@ -41,7 +44,9 @@ func (stored) check(b *budget.Budget, h *history.History) checking.Result {
 		}
 		unreadable[s.Node] = s.What.Err
 		add(votes.read(s))
-		add(entries.read(b, i))
+		for _, f := range entries.read(b, i) {
+			add(f)
+		}
 	}
 	for claim := range checkutil.Budgeted(b, checkutil.NoteBytes, slices.Values(notes.Claims)) {
 		add(votes.elected(b, claim))
@@ -129,17 +134,21 @@ type storedEntries struct {
 	notes    []history.Observed[history.Stored]
 	blocks   map[blockKey]*entryBlock
 	compared int
+	// overwritten is the result of [overwrittenEntries].
+	overwritten map[[2]uint64]string
 }
 
-// read adds the entries of the i-th note, and returns the first that differs from an earlier one.
-func (c *storedEntries) read(b *budget.Budget, i int) (first *checking.Finding) {
+// read adds the entries of the i-th note, and returns the first that differs from an earlier one. Those with the
+// evidence of a known bug come on top, so that they hide no other.
+func (c *storedEntries) read(b *budget.Budget, i int) (found []*checking.Finding) {
+	unexplained := false
 	for _, e := range c.notes[i].What.Entries {
 		for k := range e.Len() {
 			index := e.First + uint64(k)
 			key := blockKey{e.Term, index / blockEntries}
 			if c.blocks[key] == nil {
 				if !b.Step(blockEntries) || !b.Reserve(8*blockEntries+checkutil.CallBytes) {
-					return first
+					return found
 				}
 				c.blocks[key] = new(entryBlock)
 			}
@@ -149,12 +158,56 @@ func (c *storedEntries) read(b *budget.Budget, i int) (first *checking.Finding) 
 				continue
 			}
 			c.compared++
-			if known.sum != e.Sum(k) && first == nil {
-				first = mismatch(c.notes[known.note-1], c.notes[i], index, e.Term, known.sum, e.Sum(k))
+			if known.sum == e.Sum(k) {
+				continue
+			}
+
+			first, creator := c.notes[known.note-1], c.overwritten[[2]uint64{index, e.Term}]
+			explained := creator != "" && (creator == first.Node || creator == c.notes[i].Node)
+			if !explained && unexplained {
+				continue
+			}
+			f := mismatch(first, c.notes[i], index, e.Term, known.sum, e.Sum(k))
+			if explained {
+				f.Precondition = precondition.EntryOfLaterTerm
+			}
+			unexplained = unexplained || !explained
+			found = append(found, f)
+		}
+	}
+	return found
+}
+
+// overwrittenEntries returns, by index and term, the deposed leaders that the tap saw creating an entry in a later
+// term. It has only the entries that did not survive, so that all disks end up with the same one at that index.
+func overwrittenEntries(notes *history.Notes) map[[2]uint64]string {
+	creators := map[[2]uint64]string{}
+	for _, m := range notes.Messages {
+		e := m.What.Entry
+		if e == nil || m.What.Term >= e.Term {
+			continue
+		}
+		differs := func(other wireNote) bool {
+			return other.What.Entry != nil && other.What.Entry.Contradicts(*e) && createdWhenDeposed(m, other)
+		}
+		if slices.ContainsFunc(notes.Messages, differs) && disksAgreeOn(notes, e.Index) {
+			creators[[2]uint64{e.Index, e.Term}] = m.Node
+		}
+	}
+	return creators
+}
+
+// disksAgreeOn reports whether all nodes have last stored the same entry at an index.
+func disksAgreeOn(notes *history.Notes, index uint64) bool {
+	last := map[string]history.Entry{}
+	for _, s := range notes.Stored {
+		for _, e := range s.What.Entries {
+			if e.First <= index && index-e.First < uint64(e.Len()) {
+				last[s.Node] = history.Entry{Term: e.Term, Sum: e.Sum(int(index - e.First))}
 			}
 		}
 	}
-	return first
+	return len(slices.Compact(slices.Collect(maps.Values(last)))) == 1
 }
 
 func mismatch(one, other history.Observed[history.Stored], index, term uint64, sum, otherSum uint32) *checking.Finding {

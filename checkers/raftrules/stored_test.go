@@ -226,3 +226,36 @@ func TestAQuorumOfUnknownVoters(t *testing.T) {
 		require.Equal(t, c.want == checking.Valid, r.Tally.Excused["unknown-voters"] == 1, name)
 	}
 }
+
+// n1 is deposed, and has stored x where its successor n2 has a.
+func TestOnlyAnOverwrittenEntryOfADeposedLeaderHasThePrecondition(t *testing.T) {
+	const known = "entry-of-later-term"
+	for name, c := range map[string]struct {
+		sentIn uint64
+		n1     []string // its readings, from index 5 on
+		want   []history.Precondition
+	}{
+		"overwritten":            {2, []string{"x", "a"}, []history.Precondition{known}},
+		"it survives":            {2, []string{"x"}, []history.Precondition{""}},
+		"sent in its own term":   {3, []string{"x", "a"}, []history.Precondition{""}},
+		"the next entry differs": {2, []string{"xy", "a"}, []history.Precondition{known, ""}},
+	} {
+		d := newDiskHistory(t).entries("n2", 3, 5, "ab")
+		sent := func(node string, term uint64, sum uint32) {
+			entry := &history.Entry{Index: 5, Term: 3, Sum: sum}
+			d.note(history.FMessage, node, history.Message{Type: history.MessageAppend, To: "n3", Term: term, Entry: entry})
+		}
+		sent("n2", 3, 1)
+		sent("n1", c.sentIn, 2)
+		for _, data := range c.n1 {
+			d.entries("n1", 3, 5, data)
+		}
+		require.NoError(t, d.h.Notes().Err())
+
+		var got []history.Precondition
+		for _, f := range checking.DefaultOptions().Judge(t.Context(), "stored", stored{}, d.h).Findings {
+			got = append(got, f.Precondition)
+		}
+		require.Equal(t, c.want, got, name)
+	}
+}

@@ -194,6 +194,17 @@ func (l *Ledger) Meets(p history.Precondition, node string, at time.Duration) bo
 	})
 }
 
+// MetSince returns since when a precondition has held that holds at some time, for the first of some nodes. It returns
+// 0 if the precondition has no periods.
+func (l *Ledger) MetSince(p history.Precondition, nodes []string, at time.Duration) time.Duration {
+	i := slices.IndexFunc(Table, func(r *Rule) bool { return r.Precondition() == p && r.windows != nil })
+	if i < 0 {
+		return 0
+	}
+	w, _ := l.Find(Table[i], append(slices.Clip(nodes), AnyNode)[0], at, at)
+	return w.From
+}
+
 // HeartbeatRaced decides [RacingHeartbeat]. high is a node's first message in some term, and low is its later message
 // in a lower term. The node sent nothing in the lower term before entered, and that term's leader nothing before led.
 func (l *Ledger) HeartbeatRaced(node string, high, low history.Message, entered, led time.Duration) bool {

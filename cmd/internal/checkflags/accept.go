@@ -56,7 +56,8 @@ type acceptedFinding struct {
 	// When names the precondition that a finding must meet. See docs/reference/excuses.md#preconditions-of-known-bugs.
 	When string `yaml:"when"`
 	// AtMost limits how often each checker may find the bug in a run, beyond which the finding counts. It is a count,
-	// a share of the checker's items, a count for each hour, or a sum of these: "3", "2%", "10/h" or "3+2%".
+	// a share of the checker's items, a count for each hour, or a sum of these: "3", "2%", "10/h" or "3+2%". The checker
+	// linear stops at the first violation of a key, and so counts keys.
 	AtMost string `yaml:"at_most"`
 	// AtMostEpisodes does that for a bug that strikes many items at once. Findings within 3 s are one episode, and a
 	// percentage is of the run's faults.

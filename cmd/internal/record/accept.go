@@ -23,6 +23,7 @@ type Background struct {
 func (b Background) apply(a Attempt, e End) End {
 	for _, v := range e.KnownBugs {
 		if b.Settles(e.Server, v) && !slices.Contains(e.Signatures(), v.Signature) {
+			v.KnownBug = "" // it would call the violation tolerated
 			e.Violations = append(slices.Clip(e.Violations), v)
 			e.Status = reports.Failed
 			e.Reason = ""

@@ -89,7 +89,7 @@ func TestAFloodFailsAWholeNight(t *testing.T) {
 			require.Equal(t, reports.Passed, r.Result().Worst(), "no rate has been seen")
 
 			seen := tracking.Sample{Runs: 10, Hits: 1, Most: 1}
-			r.Background.Rates = []tracking.Rate{{Job: "nightly", Target: "db", Signature: crash, Reason: "OPS-1", Seen: seen}}
+			r.Background.Rates = []tracking.Rate{{Job: "nightly", Target: "db", Signature: crash, Reasons: []string{"OPS-1"}, Seen: seen}}
 			result := r.Result()
 			require.Equal(t, reports.Failed, result.Worst())
 			require.Contains(t, result.Outcomes[10].Why, "in 10 of the last 10 runs, but was accepted at 1 of 10")

@@ -1,10 +1,10 @@
 package tracking
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -24,9 +24,9 @@ type Rate struct {
 	Job       string `json:"job"`
 	Target    string `json:"target"`
 	Signature string `json:"signature"`
-	// Reason is the text of the entry that accepted its last hit. It is empty if none did.
-	Reason string `json:"reason,omitempty"`
-	// Seen is what that entry covers. Recent has the latest nights in a row that suggest a rise, because one night of a
+	// Reasons are the texts of all entries that have accepted it.
+	Reasons []string `json:"reasons,omitempty"`
+	// Seen is what they cover. Recent has the latest nights in a row that suggest a rise, because one night of a
 	// small suite cannot prove it.
 	Seen   Sample `json:"seen"`
 	Recent Sample `json:"recent,omitzero"`
@@ -82,15 +82,15 @@ func chance(hits, runs, earlierHits, earlierRuns int) (p float64) {
 	return p
 }
 
-// add counts the runs of one night. times says how often each showed the signature. reason has accepted these hits.
-func (r *Rate) add(times []int, reason string) {
-	if slices.Max(times) > 0 && reason != r.Reason { // a person has answered what the earlier nights showed
+// add counts the runs of one night. times says how often each showed the signature. reasons have accepted hits.
+func (r *Rate) add(times []int, reasons []string) {
+	if all := distinct(r.Reasons, reasons); len(all) > len(r.Reasons) { // a person has answered the earlier nights
 		if r.rise() != "" {
 			r.Seen = Sample{}
 		}
 		r.Seen = r.Seen.plus(r.Recent)
 		r.Recent = Sample{}
-		r.Reason = reason
+		r.Reasons = all
 	}
 
 	tonight := Sample{Runs: len(times), Most: slices.Max(times)}
@@ -171,7 +171,7 @@ func (n Night) compare(r *Rate, runs []Run) (rise Rise, rose bool) {
 				continue
 			}
 			shown += v.times()
-			if reason := v.Accepted + n.Reason(run.Server, v, run.Violations...); reason != "" {
+			if reason := cmp.Or(v.Accepted, n.Reason(run.Server, v, run.Violations...)); reason != "" {
 				reasons = append(reasons, reason)
 				rise = Rise{Target: r.Target, Signature: r.Signature, Run: run}
 			}
@@ -184,11 +184,12 @@ func (n Night) compare(r *Rate, runs []Run) (rise Rise, rose bool) {
 		}
 	}
 	if times != nil {
-		r.add(times, strings.Join(distinct(reasons), "; "))
+		r.add(times, reasons)
 	}
 
 	rise.Why = fmt.Sprintf("The accepted bug %s has become more frequent, or another one hides behind it: %s. "+
-		"To accept the new rate, change the reason or the ticket of its entry.", r.Signature, r.rise())
+		"To accept the new rate, change the reason or the ticket of its entry before the next night.",
+		r.Signature, r.rise())
 	return rise, reasons != nil && r.rise() != ""
 }
 

@@ -44,7 +44,7 @@ func ratedNights(nights string, byAcceptFile bool) (result string) {
 
 		rates, rises := n.Compare()
 		n.Rates = rates
-		if again, risesAgain := n.Compare(); len(risesAgain) != len(rises) || len(again) > 0 && again[0] != rates[0] {
+		if again, risesAgain := n.Compare(); len(risesAgain) != len(rises) || len(again) > 0 && again[0].Seen != rates[0].Seen {
 			return "a second merge of the night changes its result"
 		}
 		known.Rates = rates
@@ -62,6 +62,7 @@ func TestATicketCoversTheRateThatWasSeen(t *testing.T) {
 		"a flood that has ended":    {rare + " A:0010000000" + flood + rare + flood, "..x.x"},
 		"accepted again":            {rare + " A:0010000000" + flood + " B:1111111111" + flood, "..x.."},
 		"another text is no answer": {rare + " A:0010000000 B:1111111111", "..x"},
+		"an old text is no answer":  {rare + " A:0010000000 B:0010000000" + flood + " A:1111111111", "...xx"},
 		"before the ticket":         {rare + rare + flood + " A:1111111111", "...."},
 		"a small suite":             {"1 A:0" + strings.Repeat(" 0", 18) + " 1 1 1 1", strings.Repeat(".", 23) + "x"},
 		"more often in each run":    {flood + " A:1121111111 9999999911", "..x"},

@@ -15,7 +15,7 @@ const hashicorpRaftSeen = "v1.8.0"
 
 // HashicorpRaftBugs are its bugs that sunder can observe.
 var HashicorpRaftBugs = []target.UpstreamBug{
-	laterTermAs(precondition.EntryOfLaterTerm, "wire/diverged-log"),
+	laterTermAs(precondition.EntryOfLaterTerm, "wire/diverged-log", "stored/diverged-log"),
 	// If the entry survives, the logs stay different. That must fail a job, and may have another cause.
 	laterTermAs("", "stored/diverged-log", "wire/diverged-log",
 		"log/panic/verification-checksum-failed-in-flight-corruption",
