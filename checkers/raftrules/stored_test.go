@@ -241,6 +241,7 @@ func TestOnlyAnOverwrittenEntryOfADeposedLeaderHasThePrecondition(t *testing.T) 
 		"the next entry differs": {2, []string{"xy", "a"}, []history.Precondition{known, ""}},
 	} {
 		d := newDiskHistory(t).entries("n2", 3, 5, "ab")
+		checktest.AddNote(t, d.h, d.at, history.Controller, history.FTap, "", fullTap)
 		sent := func(node string, term uint64, sum uint32) {
 			entry := &history.Entry{Index: 5, Term: 3, Sum: sum}
 			d.note(history.FMessage, node, history.Message{Type: history.MessageAppend, To: "n3", Term: term, Entry: entry})
