@@ -33,6 +33,12 @@ func interruptedFollower(r *rand.Rand) []step {
 	return append(steps, maybe(r, append([]step{sleep(r, 0.1, 1)}, interrupt(r, follower)...)...)...)
 }
 
+// strandedFollowers keeps a minority without a leader, but with its clients, until the leases that it knows have ended
+// and it has given up waiting. It must then still not answer from its own state (Gray and Cheriton, SOSP 1989).
+func strandedFollowers(r *rand.Rand) []step {
+	return []step{begin(cutAway, laggards), awaitEffect, outlastLease(r), outlastHold}
+}
+
 // interrupt returns the steps that break off whatever the nodes of a role are doing with the leader.
 func interrupt(r *rand.Rand, role string) []step {
 	by := random.OneOf(r, crash, cutAway, suspend, oneError)

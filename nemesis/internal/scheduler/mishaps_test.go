@@ -39,6 +39,29 @@ func TestMishapsLeaveTheLeaderInOffice(t *testing.T) {
 	}
 }
 
+func TestStrandedFollowersOutlastAHeldCallAndALease(t *testing.T) {
+	for _, speed := range []time.Duration{1, 5} {
+		v := searchView(5)
+		v.Speed = int(speed)
+		v.Timing = &history.Timing{Election: time.Second / speed}
+		v.Lease = 2 * time.Second
+		least := 2*v.Timing.Election + 14*time.Second/speed + v.Lease
+		for seed := range uint64(8) {
+			faults := performInSearch(t, strandedFollowers, seed, v)
+			require.Len(t, faults, 1)
+			require.Len(t, faults[0].Nodes, 2, "the majority goes on")
+			require.NotContains(t, faults[0].Nodes, "n1")
+			require.Len(t, builtIn().impact(faults[0].Deeds...).Cut, 2*2*3, "both ways, to each of the others")
+
+			moves, at := movesOf(t, strandedFollowers, seed, v)
+			require.Len(t, moves, 2)
+			lasted := at[moves[1]] - at[moves[0]]
+			require.Greater(t, lasted, least)
+			require.Less(t, lasted, least+v.Lease, "faster servers need less of the run")
+		}
+	}
+}
+
 func TestRepeatedTransfersCanBeAvoided(t *testing.T) {
 	// requests returns each number of transfers that some play has asked for.
 	requests := func(avoid ...string) (counts []int) {

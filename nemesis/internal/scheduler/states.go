@@ -24,12 +24,12 @@ func strandedNewcomer(r *rand.Rand) []step {
 	}
 }
 
-// refusedLinks lets the connections of a leader or of followers be refused for longer than a lease lasts. Whatever a
-// member forwards or retries then fails at once, many times, until its limits are reached.
+// refusedLinks lets the connections of a leader or of followers be refused for longer than a lease and a held call last.
+// Whatever a member forwards or retries then fails at once, many times, until its limits are reached.
 func refusedLinks(r *rand.Rand) []step {
 	hit := random.OneOf(r, oldLeader, few)
 	return []step{
-		assignFew(0), begin(refuse, hit), awaitEffect, outlastLease(r), wait(r, 2, 16), heal(refuse, hit), awaitWrite,
+		assignFew(0), begin(refuse, hit), awaitEffect, outlastLease(r), outlastHold, heal(refuse, hit), awaitWrite,
 	}
 }
 

@@ -195,6 +195,13 @@ func outlastLease(r *rand.Rand) step {
 	}
 }
 
+// outlastHold waits until a member that was cut off has missed its leader, and has given up the calls that it then held
+// or forwarded. That takes etcd 7 s and Consul up to 14 s, on their own clocks and with their default settings.
+func outlastHold(p *play, r *rand.Rand, v fault.View) (fault.Move, bool) {
+	const hold = 14 * time.Second
+	return sleepFor(2*electionTimeout(v)+hold/time.Duration(max(1, v.Speed)))(p, r, v)
+}
+
 // inFlight bounds the entries that a leader may have written to a cut link. They arrive when the link is healed.
 const inFlight = 1000
 

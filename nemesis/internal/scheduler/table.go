@@ -159,6 +159,7 @@ func table(c Catalogue, v fault.View) []row {
 		{failedHandOvers, mishap, 4, has("move-leader"), progress, whole},
 		{singleError, mishap, 2, fails, handlers, whole},
 		{stalledCommits, mishap, 2, has("hold-connection"), leases, whole},
+		{strandedFollowers, slices.Concat(mixed, mishap), 8, v.Lease > 0, leases, whole},
 		{interruptedReplacement, mishap, 4, has("replace"), members, whole},
 	}
 }
