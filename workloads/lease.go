@@ -120,21 +120,29 @@ const holdPatience = 15 * time.Second
 
 // patientCall returns a keep-alive that waits for whatever a server answers in the end, if one is due. A client makes
 // one only after a call without an answer, when its server may have no leader. It renews a lease that the others leave
-// to expire, because only that shows whether the renewal counted.
+// to expire, because only that shows whether the renewal counted. The lease that is nearest to its end shows it for
+// longest, provided that no other client is renewing it.
 func (w *leases) patientCall(r *rand.Rand, t workload.Turn) (call workload.Call, due bool) {
 	unanswered := t.Last != nil && t.Last.Err != nil && !errors.As(t.Last.Err, new(target.Refusal))
 	if !unanswered || r.IntN(3) > 0 {
 		return call, false
 	}
-	for _, i := range r.Perm(w.keys - w.sessions()) {
-		key := w.key(w.sessions() + i)
+	var oldest time.Time
+	for i := w.sessions(); i < w.keys; i++ {
+		key := w.key(i)
 		held, known := heldBy(t, key)
 		// Consul ends a session after two TTLs. A renewal at that time would provoke its known bug.
-		if known && held%3 == 1 && !w.kept(t, held) && w.states.usedWithin(key, w.ttl*7/4) {
-			return workload.Call{F: keepAlive, Key: key, Value: number(held), Timeout: holdPatience, Lasting: true}, true
+		if !known || held%3 != 1 || w.kept(t, held) || !w.states.usedWithin(key, w.ttl*7/4) {
+			continue
 		}
+		w.states.update(key, func(k *keyState) {
+			if k.users == 0 && (oldest.IsZero() || k.used.Before(oldest)) {
+				oldest = k.used
+				call = workload.Call{F: keepAlive, Key: key, Value: number(held), Timeout: holdPatience, Lasting: true}
+			}
+		})
 	}
-	return call, false
+	return call, !oldest.IsZero()
 }
 
 // kept reports whether a lease gets keep-alives at present. Modulo 3, a lease with the value 0 never does, and only one

@@ -146,6 +146,28 @@ func TestPatientKeepAlives(t *testing.T) {
 	}
 }
 
+func TestPatientKeepAlivesRenewTheOldestIdleLease(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	w := someLeases(t).(*leases)
+	for i, age := range []time.Duration{0, 2 * time.Second, time.Second} {
+		w.states.update(w.key(i), func(k *keyState) { k.used = time.Now().Add(-age) })
+	}
+	turn := workload.Turn{Last: &workload.Outcome{Kind: history.Fail, Err: context.DeadlineExceeded}, Seen: seen("4")}
+	renewed := func() map[string]bool {
+		keys := map[string]bool{}
+		for range 30 {
+			if call, due := w.patientCall(r, turn); due {
+				keys[call.Key] = true
+			}
+		}
+		return keys
+	}
+
+	require.Equal(t, map[string]bool{"lease-2": true}, renewed())
+	w.renewing("lease-2")
+	require.Equal(t, map[string]bool{"lease-3": true}, renewed())
+}
+
 // leaser is a client whose calls all end in the same way.
 type leaser struct {
 	err   error
