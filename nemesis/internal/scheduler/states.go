@@ -24,7 +24,7 @@ func strandedNewcomer(r *rand.Rand) []step {
 	}
 }
 
-// refusedLinks lets the connections of a leader or of followers be refused for longer than a lease and a held call last.
+// refusedLinks lets the connections of a leader or of followers be refused for longer than a held call and a lease.
 // Whatever a member forwards or retries then fails at once, many times, until its limits are reached.
 func refusedLinks(r *rand.Rand) []step {
 	hit := random.OneOf(r, oldLeader, few)
