@@ -176,8 +176,9 @@ func TestTenRecordedNights(t *testing.T) {
 	}
 }
 
-// The record is that of a real night of the shipped suite. The README has a picture of its first screen on a phone.
-func TestAGreenNightSaysWhatItShowed(t *testing.T) {
+// The record is that of a real night of the shipped suite. An earlier release recorded it, and counted seven runs
+// with wrong answers as linearizable.
+func TestAPassedNightSaysWhatItShowed(t *testing.T) {
 	clitest.Parallel(t)
 	out, memory := t.TempDir(), t.TempDir()
 	code, stdout, stderr := typed(t, "merge", "--memory", memory, out, filepath.Join(nightsData, "green"))
@@ -187,15 +188,11 @@ func TestAGreenNightSaysWhatItShowed(t *testing.T) {
 	outputs := []string{stdout, page, string(storedBytes(t, out, reports.IndexFile)), string(storedBytes(t, out, reports.SummaryFile))}
 	for _, text := range outputs {
 		shown, _, _ := strings.Cut(text, "<details")
-		for _, fact := range []string{"10 of 10 runs", "2004 of 2004", "2521 terms", "v1.22.7", "1238", "leader/double-leader", "no simulated disks"} {
+		for _, fact := range []string{"NO in 7 of 10 runs", "7 of 10 runs invalid", "2004 of 2004", "2521 terms", "v1.22.7", "1238", "leader/double-leader", "no simulated disks"} {
 			require.Contains(t, shown, fact)
 		}
-		require.NotContains(t, shown, "22209", "known bugs are folded")
-	}
-
-	if *takePictures { // Chromium's windows are at least 500 pixels wide, but a frame can be narrower
-		frame := fmt.Sprintf(`<body style="margin:0"><iframe src=%q style="border:0;width:400px;height:900px"></iframe>`, writeFile(t, "night.html", page))
-		screenshot(t, writeFile(t, "frame.html", frame), filepath.Join(root, "docs", "green-night.png"), 400, 700)
+		require.NotContains(t, shown, "no open findings")
+		require.NotContains(t, shown, "3 of 3 runs linearizable; Porcupine confirmed 203", "those of etcd had wrong answers")
 	}
 }
 

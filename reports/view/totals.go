@@ -55,6 +55,10 @@ func totalsOf(s reports.Suite) *totals {
 	}
 	t := &totals{Gaps: append(omissionsOf(s.Totals), gapsOf(s.Totals)...)}
 	t.Servers = slices.DeleteFunc(slices.Clone(s.Totals), func(server reports.Totals) bool { return server.Runs == 0 })
+	for i, server := range t.Servers {
+		a := server.Linearizable
+		t.Servers[i].Linearizable = reports.Answers{Yes: a.Yes - a.Tolerated, No: a.No + a.Tolerated, Unknown: a.Unknown}
+	}
 	if len(t.Servers) > 0 {
 		t.Properties = properties(t.Servers)
 	}

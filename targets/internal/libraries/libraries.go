@@ -78,6 +78,7 @@ func laterTermAs(when history.Precondition, signatures ...string) target.Upstrea
 // CannotAppend are the signatures of a member that answers, but takes no entries.
 var CannotAppend = []string{
 	"recovery/no-recovery", "recovery/no-recovery/member-behind", "recovery/no-recovery/majority-cannot-write",
+	"recovery/no-recovery/stuck-writes",
 }
 
 // LateConfirmation names the bug of VerifyLeader, which was first seen in Consul.
