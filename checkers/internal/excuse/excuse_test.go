@@ -120,15 +120,6 @@ func followsAgain(at time.Duration) event {
 	return func(l *Ledger) { observed(&l.notes.LoggedSteps, "n1", at, history.Step{What: history.StepFollower}) }
 }
 
-// handsOver is an attempt of n1, the only leader, that fails after a second.
-func handsOver(at time.Duration) event {
-	return func(l *Ledger) {
-		won("n1", 1, 0)(l)
-		faultAt(at, at+s, history.Impact{Transfer: true})(l)
-		l.notes.Faults[0].InForce = at + s
-	}
-}
-
 func trait(t history.Trait) event     { return func(l *Ledger) { l.notes.Test.Traits[t] = true } }
 func tap(t history.Tap) event         { return func(l *Ledger) { observed(&l.notes.Taps, "", 0, t) } }
 func machine(m history.Machine) event { return func(l *Ledger) { l.notes.Machine = &m } }

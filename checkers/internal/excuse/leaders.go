@@ -29,11 +29,6 @@ type reign struct {
 // survived reports whether the leader's process may still have run when its successor was elected.
 func (r reign) survived() bool { return r.replaced < r.ended }
 
-// reelectedIn reports whether another reign is a later one of the same process.
-func (r reign) reelectedIn(other reign) bool {
-	return other.node == r.node && other.won > r.won && other.won < r.ended
-}
-
 // handover is the time from the successor's election until the leader has learned of it or has ended.
 func (r reign) handover() Window {
 	return Window{From: r.replaced - margin, To: after(r.steppedDown(), margin)}

@@ -32,10 +32,6 @@ func isolatedFor(from, to time.Duration) event {
 
 func transferAt(at time.Duration) event { return faultAt(at, at+s, history.Impact{Transfer: true}) }
 
-func away(node string, until time.Duration) event {
-	return faultAt(0, until, history.Impact{Down: []string{node}, Paused: []string{node}})
-}
-
 // dumped is a stack dump at 12 s, with the goroutines that replicate to a follower, append to pipelines, run them, and
 // read their answers.
 func dumped(node string, replicators, senders, pipelines, readers int) event {
