@@ -80,7 +80,7 @@ func historyOf(t *testing.T, events []history.Event) *history.History {
 func (s *site) check(t *testing.T, h *history.History, workload string) checking.Result {
 	results, err := checkers.Default().Run(t.Context(), h, []string{s.checker}, checking.Options{})
 	require.NoError(t, err)
-	return results[slices.IndexFunc(results, func(r checking.Result) bool { return r.Workload == "" || r.Workload == workload })]
+	return results[slices.IndexFunc(results, func(r checking.Result) bool { return r.Workload == "" || r.Workload == workload })].Counted()
 }
 
 // sitesOf also asserts that a real run is fully accounted for.
@@ -90,7 +90,7 @@ func sitesOf(t *testing.T, path string) (sites []*site) {
 	test := h.Notes().Test
 	results, err := checkers.Default().Run(t.Context(), h, test.Checkers, checking.Options{})
 	require.NoError(t, err)
-	for _, r := range results {
+	for _, r := range checking.Counted(results) {
 		if test.Caveat != "" && r.Verdict == checking.Invalid || r.Unchecked { // the target documents stale reads
 			continue
 		}

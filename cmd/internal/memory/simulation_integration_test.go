@@ -205,7 +205,14 @@ func (s *simulation) check(r record.Result) {
 		return
 	}
 
-	require.Equal(s, mustFail, r.Worst() == reports.Failed, "a night fails for exactly the hits that no entry accepts")
+	for _, o := range r.Outcomes { // the rates of the bugs change too
+		if signature, ok := strings.CutSuffix(o.Name, " in raft (more frequent)"); ok {
+			s.Logf("%s", o.Why)
+			require.True(s, s.bug(signature).hit)
+			mustFail = true
+		}
+	}
+	require.Equal(s, mustFail, r.Worst() == reports.Failed, "a night fails for exactly the hits that no entry covers")
 	if r.Worst() != reports.Passed {
 		require.NotContains(s, s.page(), green)
 	}
