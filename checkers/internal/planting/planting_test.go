@@ -94,6 +94,11 @@ func sitesOf(t *testing.T, path string) (sites []*site) {
 		if test.Caveat != "" && r.Verdict == checking.Invalid || r.Unchecked { // the target documents stale reads
 			continue
 		}
+		if r.Checker == "lease" && filepath.Base(path) == "consul-deposed.jsonl.zst" {
+			// It was recorded without Consul's logged retries, so no evidence names its early expiry.
+			require.Equal(t, checking.Invalid, r.Verdict)
+			continue
+		}
 		if !assert.Equal(t, checking.Valid, r.Verdict, "%s: %s: %s", path, r.Checker, r.Why) ||
 			!assert.NotNil(t, r.Tally, "%s: %s", path, r.Checker) {
 			continue
