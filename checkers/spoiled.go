@@ -109,7 +109,7 @@ func afterSpoiling(r, earlier checking.Result, check func() checking.Result) che
 	needsEnd := []checking.Subject{checking.Thoroughness, checking.Recovery, checking.EqualReplicas}
 	heldEarlier := earlier.Counted().Verdict == checking.Valid || slices.Contains(needsEnd, r.Subject)
 	rest := r.Counted()
-	if heldEarlier && (rest.Reason == checking.TestedTooLittle || rest.Reason == checking.NotServing) {
+	if heldEarlier && (rest.Reason.TooFewCalls() || rest.Reason == checking.NotServing) {
 		r.Rest = &checking.Rest{Verdict: checking.Valid, Why: "a known bug has cut this check short: " + rest.Why}
 		r.Partial = checking.StoppedAtFinding
 	}

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/liveness"
@@ -16,17 +15,10 @@ import (
 // A Line is a labelled statement for people. Its wording may change between releases.
 type Line struct{ Label, Text string }
 
-// Brief returns four lines: what was broken, whether acknowledged writes survived, the longest outage, and whose
-// settings were used. It is nil unless sunder recorded the run, and it is valid apart from known bugs.
-func (r Run) Brief() []Line {
-	t, recorded := r.History.Test()
-	if !recorded || checking.Worst(checking.Counted(r.Results)) != checking.Valid {
-		return nil
-	}
-	return []Line{
-		{"faults", briefFaults(t, r.History.Notes().Faults)}, {"writes", r.briefWrites()},
-		{"outage", r.briefOutage(t)}, {"settings", briefSettings(t)},
-	}
+// Passes reports whether sunder recorded the run, and it is valid apart from known bugs.
+func (r Run) Passes() bool {
+	_, recorded := r.History.Test()
+	return recorded && checking.Worst(checking.Counted(r.Results)) == checking.Valid
 }
 
 // maxFamilies is how many families of faults the brief names, apart from those that kill nodes or cut links.
@@ -143,33 +135,6 @@ func (r Run) wrote() bool {
 		}
 	}
 	return false
-}
-
-func (r Run) briefOutage(t history.Test) string {
-	var all liveness.Failover
-	if failovers := liveness.Failovers(r.History); len(failovers) > 0 {
-		all = failovers[0]
-	}
-	ms := func(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
-	var text string
-	switch silence := r.availability().Longest; {
-	case silence > all.Downtime.Most: // downtime is measured only around faults
-		text = fmt.Sprintf("longest %s without a successful call", ms(silence))
-	case all.Downtime.N > 0:
-		text = fmt.Sprintf("longest %s without a successful write", ms(all.Downtime.Most))
-	default:
-		return "not measured"
-	}
-	if all.NewLeader.N > all.Unfinished {
-		text += fmt.Sprintf("; failover median %s, max %s", ms(all.NewLeader.Median), ms(all.NewLeader.Most))
-		if all.Unfinished > 0 {
-			text += " or more"
-		}
-	}
-	if caveat := liveness.TimingCaveat(t); caveat != "" {
-		text += " (" + caveat + ")"
-	}
-	return text
 }
 
 func briefSettings(t history.Test) string {

@@ -48,9 +48,9 @@ var figures = []struct {
 	{"operations per second", "/s", func(s Summary) float64 { return s.Rate }},
 	{"99th percentile of latency", "s", func(s Summary) float64 { return s.P99.Seconds() }},
 	{"faults", "", func(s Summary) float64 { return float64(s.Faults) }},
-	{"a success after a fault", "s", func(s Summary) float64 { return s.Availability.AfterFault.Median.Seconds() }},
-	{"a success after a heal", "s", func(s Summary) float64 { return s.Availability.AfterHeal.Median.Seconds() }},
-	{"longest time without a success", "s", func(s Summary) float64 { return s.Availability.Longest.Seconds() }},
+	{"a write after a fault", "s", func(s Summary) float64 { return s.Availability.AfterFault.Median.Seconds() }},
+	{"all serving after a heal", "s", func(s Summary) float64 { return s.Availability.AfterHeal.Median.Seconds() }},
+	{"longest time without a write", "s", func(s Summary) float64 { return s.Availability.Longest.Seconds() }},
 	{"checking", "s", func(s Summary) float64 { return s.Check.Seconds() }},
 	{"faults that were maintenance", "", func(s Summary) float64 { return float64(s.Maintenance) }},
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // Overview returns the lines with which the page and the terminal begin: whether the run had each property, which known
-// bugs it met, under which faults, and on what. Those of a valid run include its [Run.Brief]. Overview is nil
-// unless sunder recorded the run.
+// bugs it met, under which faults, on what, and who could not serve. Those of a run that passes also say whether
+// acknowledged writes survived, and whose settings were used. Overview is nil unless sunder recorded the run.
 func (r Run) Overview() []Line {
 	t, recorded := r.History.Test()
 	if !recorded {
@@ -39,8 +39,12 @@ func (r Run) Overview() []Line {
 	if len(notes.EarlyExits) > 0 {
 		lines = append(lines, Line{"launch", earlyExits(notes)})
 	}
-	if brief := r.Brief(); brief != nil {
-		lines = append(lines, brief[1:]...)
+	if r.Passes() {
+		lines = append(lines, Line{"writes", r.briefWrites()})
+	}
+	lines = append(lines, r.outageLines(t)...)
+	if r.Passes() {
+		lines = append(lines, Line{"settings", briefSettings(t)})
 	}
 	lines = append(lines, r.unprovokedLines()...)
 	if omitted := notes.Omissions(); len(omitted) > 0 {

@@ -346,9 +346,10 @@ func (r Run) addFaults(s *Summary, t history.Test) {
 	s.Failures, _ = countFaults(faults, false)
 	s.Maintenance, _ = countFaults(faults, true)
 
-	s.Availability = r.availability()
-	s.Failovers = liveness.Failovers(r.History)
-	s.FailoverSamples = liveness.FailoverSamples(r.History)
+	service := liveness.Measure(r.History)
+	s.Availability = service.Availability()
+	s.Failovers = service.Failovers()
+	s.FailoverSamples = service.FailoverSamples()
 	s.TimingCaveat = liveness.TimingCaveat(t)
 }
 
@@ -377,11 +378,6 @@ func (r Run) explain(s Summary) string {
 		add("Known bugs: " + strings.Join(matched, "; "))
 	}
 	return why
-}
-
-// availability returns what the checker recovery has measured. It is zero if that is missing or malformed.
-func (r Run) availability() liveness.Availability {
-	return attachment[liveness.Availability](r.Results, liveness.KindAvailability)
 }
 
 // attachment decodes the last attachment of a kind. It returns the zero value if that is missing or malformed.

@@ -38,7 +38,7 @@ func TestElectionsUnderGoTest(t *testing.T) {
 		Target: target, Workload: w, Nodes: 1, Clients: 2, Lanes: sunder.NoFaults(), TimeLimit: time.Second, Dir: t.TempDir(),
 	})
 	require.NoError(t, err, "the run ends early unless every companion is ready and has reached the cluster")
-	if o.Summary.Reason != checking.TestedTooLittle { // which a busy machine can cause in so short a run
+	if !o.Summary.Reason.TooFewCalls() { // which a busy machine can cause in so short a run
 		require.Equal(t, checking.Valid, o.Verdict, o.Summary.Why)
 	}
 }

@@ -25,8 +25,11 @@ const (
 	Undecided Reason = "undecided"
 	// StoppedAtFinding means that the run or a checker stopped at a finding, which may hide others.
 	StoppedAtFinding Reason = "stopped-at-finding"
-	// TestedTooLittle means that the run had too few calls, faults or CPU time to prove anything. It is the only reason
-	// that a search forgives.
+	// Outage means that the cluster or a member did not serve for so long that too few calls succeeded, although it
+	// broke no promise. A search forgives a few such runs.
+	Outage Reason = "outage"
+	// TestedTooLittle means that the run had too few calls, faults or CPU time to prove anything. A search forgives a few
+	// such runs.
 	TestedTooLittle Reason = "tested-too-little"
 	// BugMissed means that a planted bug was not found. It is last because every other reason can explain it.
 	BugMissed Reason = "bug-missed"
@@ -34,7 +37,7 @@ const (
 
 var reasonsBySeverity = []Reason{
 	NodeExited, MalformedHistory, CutShort, InternalError, NotServing, Undecided, StoppedAtFinding,
-	TestedTooLittle, BugMissed,
+	Outage, TestedTooLittle, BugMissed,
 }
 
 var remedies = map[Reason]string{
@@ -45,6 +48,7 @@ var remedies = map[Reason]string{
 	NotServing:       "look at the node logs; if the cluster is only slow, raise --recover-timeout or --op-timeout",
 	Undecided:        "look at the checker's result; if it ran out of time or memory, check again with higher limits",
 	StoppedAtFinding: "avoid the finding with another workload or release, and run without --fail-fast",
+	Outage:           "look at the outage in the report; to check the other properties too, let the run go on after it",
 	TestedTooLittle:  "use a longer run, more load, or a less busy machine",
 	BugMissed:        "use a longer run, or the bug's reproduction command",
 }
@@ -56,6 +60,9 @@ func (r Reason) Remedy() string {
 	}
 	return cmp.Or(remedies[r], remedies[Undecided])
 }
+
+// TooFewCalls reports whether a run lacks only calls or faults, and casts no doubt on the server's promises.
+func (r Reason) TooFewCalls() bool { return r == TestedTooLittle || r == Outage }
 
 // rank is lower for a more serious reason. A custom checker's own reason ranks as Undecided.
 func (r Reason) rank() int {

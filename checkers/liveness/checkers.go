@@ -18,7 +18,7 @@ func Checkers() map[string]checking.Entry {
 			},
 		},
 		"recovery": {
-			About: "the healed cluster serves again in time, including writes and locks; also measures availability",
+			About: "the healed cluster serves again in time, including writes and locks",
 			New:   func(o checking.Options, _ string) checking.Checker { return recovery{o} },
 			Facts: checking.Facts{
 				Subject:      checking.Recovery,

@@ -29,30 +29,29 @@ type Failover struct {
 
 // Failovers returns the failover of all faults together, followed by that of each family. It is nil without faults.
 // External faults are not recorded, so their downtime is the longest of the whole load.
-func Failovers(h *history.History) []Failover { return failoversOf(h, servedWrites(h)) }
+func (s *Service) Failovers() []Failover { return s.failovers(s.cluster.gaps) }
 
-// failoversOf is [Failovers] with downtime measured between the given writes.
-func failoversOf(h *history.History, writes writeTimes) (all []Failover) {
-	notes := h.Notes()
-	if notes.Test == nil {
+// failovers is [Service.Failovers] with the downtime of the given gaps.
+func (s *Service) failovers(gaps []gap) (all []Failover) {
+	if s.notes.Test == nil {
 		return nil
 	}
-	if notes.Test.ExternalFaults && len(notes.Faults) == 0 && writes.done != nil {
-		return []Failover{{Downtime: withPercentiles([]interval{longestGap(writes.done, interval{0, history.Never})})}}
-	}
 	faults, downtimes := map[string]int{}, map[string][]interval{}
-	// Only these faults divide the time, or the part of another one would not be counted.
-	confirmed := slices.DeleteFunc(slices.Clone(notes.Faults), func(f history.Fault) bool { return !f.Confirmed })
-	for i, f := range confirmed {
-		family, _, _ := strings.Cut(f.F, ":")
-		for _, name := range []string{"", family} {
+	measured := len(s.cluster.writes) > 0
+	if s.notes.Test.ExternalFaults && len(s.notes.Faults) == 0 && measured {
+		faults[""] = 0
+		downtimes[""] = []interval{longest(gaps).interval}
+	}
+	// Only confirmed faults divide the time, or the part of another one would not be counted.
+	for i, f := range s.faults {
+		for _, name := range []string{"", familyOf(f)} {
 			faults[name]++
-			if writes.done != nil {
-				downtimes[name] = append(downtimes[name], writes.downtime(f, confirmed[i+1:]))
+			if measured {
+				downtimes[name] = append(downtimes[name], downtime(gaps, f, s.faults[i+1:]))
 			}
 		}
 	}
-	samples := FailoverSamples(h)
+	samples := s.FailoverSamples()
 	for _, name := range slices.Sorted(maps.Keys(faults)) {
 		elected, bounds, handovers := countedSamples(samples, name)
 		all = append(all, Failover{
@@ -61,6 +60,25 @@ func failoversOf(h *history.History, writes writeTimes) (all []Failover) {
 		})
 	}
 	return all
+}
+
+func familyOf(f history.Fault) string {
+	family, _, _ := strings.Cut(f.F, ":")
+	return family
+}
+
+// downtime returns the longest gap that overlaps a fault, or that lies between its heal and the next fault: a node that
+// returns can depose the leader. The gap that contains the start of the next fault belongs to that.
+func downtime(gaps []gap, f history.Fault, later []history.Fault) interval {
+	next := history.Never
+	if len(later) > 0 {
+		next = later[0].Began
+	}
+	gaps = overlapping(gaps, interval{f.Began, max(f.Healed, next)})
+	if n := len(gaps); n > 0 && gaps[n-1].from > f.Healed && gaps[n-1].to >= next {
+		gaps = gaps[:n-1]
+	}
+	return longest(gaps).interval
 }
 
 // countedSamples returns the failover times of one family or of all, and the lower bounds that count.

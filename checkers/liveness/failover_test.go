@@ -94,9 +94,9 @@ func TestFailovers(t *testing.T) {
 		outages []outage
 		want    []row
 	}{
-		"no faults":               {},
-		"a follower":              {[]outage{follower}, []row{{"", 1, 0, 0, 0, 100}, {"kill", 1, 0, 0, 0, 100}}},
-		"nobody could be elected": {[]outage{noQuorum}, []row{{"", 1, 0, 0, 0, 5100}, {"kill", 1, 0, 0, 0, 5100}}},
+		"no faults":                {},
+		"a follower":               {[]outage{follower}, []row{{"", 1, 0, 0, 0, 100}, {"kill", 1, 0, 0, 0, 100}}},
+		"no quorum until the heal": {[]outage{noQuorum}, []row{{"", 1, 1, 0, 999, 5100}, {"kill", 1, 1, 0, 999, 5100}}},
 		"by family": {
 			[]outage{killN1, pauseN2},
 			[]row{{"", 2, 2, 0, 2000, 2500}, {"kill", 1, 1, 0, 1000, 1200}, {"pause", 1, 1, 0, 2000, 2500}},
@@ -108,7 +108,7 @@ func TestFailovers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []row
-			for _, f := range Failovers(outagesOf(t, history.Test{}, c.outages...)) {
+			for _, f := range Measure(outagesOf(t, history.Test{}, c.outages...)).Failovers() {
 				got = append(got, row{
 					f.Fault, f.Faults, f.NewLeader.N, f.Unfinished, int(f.NewLeader.Most.Milliseconds()),
 					int(f.Downtime.Most.Milliseconds()),
@@ -135,10 +135,10 @@ func TestThresholds(t *testing.T) {
 		{"failover{kill}.max<2s", both, 0, checking.Valid, "1s over 1 fault"},
 		{"downtime{pause}.median<2s", both, 0, checking.Invalid, "2.5s"},
 		{"failover{partition}.max<9s", both, 0, checking.Unknown, "--nemesis partition@leader"},
-		{"failover.max<9s", []outage{follower}, 0, checking.Unknown, "no such fault led to a new leader"},
+		{"failover.max<9s", []outage{follower}, 0, checking.Unknown, "no such fault stopped a leader"},
 		{"downtime.max<9s", nil, 0, checking.Unknown, "was not measured"},
 		{"failover.max<3s", neverElected, 0, checking.Invalid, "1 had no new leader"},
-		{"failover.max<9s", neverElected, 0, checking.Unknown, "was not measured"},
+		{"failover.max<9s", neverElected, 0, checking.Unknown, "may be exceeded: at least 4.001s"},
 		{"failover.max<9s", []outage{killN1, pauseN2, pauseN3}, 0, checking.Unknown, "may be exceeded: at least 4.001s"},
 		{"failover.p90<4.2s", []outage{killN1, pauseN2, killN3Slow}, 0, checking.Invalid, "4.5s"},
 		{"failover.median<1.6s", both, 0, checking.Valid, "1.5s"},
@@ -196,8 +196,8 @@ func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
 		f, node, value string
 		want           checking.Verdict
 	}{
-		"a lease renewal":          {"keepalive", "n3", `1`, checking.Unknown},
-		"a write under a lock":     {"write", "c1", `1`, checking.Unknown},
+		"a lease renewal":          {"keepalive", "n3", `1`, checking.Invalid},
+		"a write under a lock":     {"write", "c1", `1`, checking.Invalid},
 		"the acquiring of a lock":  {"acquire", "c1", `1`, checking.Valid},
 		"a transaction that reads": {"txn", "n3", `[["r",1,null]]`, checking.Invalid},
 		"one that also appends":    {"txn", "n3", `[["r",1,null],["append",1,2]]`, checking.Valid},
@@ -221,7 +221,7 @@ func TestCallsWithoutAQuorumHideNoDowntime(t *testing.T) {
 func TestRenewalsHideNoOutage(t *testing.T) {
 	renewal := history.Event{Kind: history.OK, F: "keepalive", Node: "n3", Value: []byte(`1`)}
 	downtime := func(calls ...history.Event) time.Duration {
-		return Failovers(outagesWith(t, history.Test{}, calls, killN1, pauseN2))[0].Downtime.Most
+		return Measure(outagesWith(t, history.Test{}, calls, killN1, pauseN2)).Failovers()[0].Downtime.Most
 	}
 	outage := downtime(refusedWrite)
 	require.InEpsilon(t, outage, downtime(refusedWrite, renewal), 0.1)
@@ -233,32 +233,6 @@ func TestIdleClientsExceedNoThreshold(t *testing.T) {
 	got := Thresholds(h, []string{"downtime.max<2s"}).Check(t.Context(), h)
 	require.Equal(t, checking.Unknown, got.Verdict)
 	require.Contains(t, got.Why, "the clients tried no write")
-}
-
-func TestIdleGaps(t *testing.T) {
-	for name, c := range map[string]struct {
-		begin, end time.Duration
-		kind       history.Kind
-		err        string
-		idle       []interval
-	}{
-		"a prompt write":     {195, 200, history.OK, "", []interval{{100, 195}}},
-		"a slow write":       {110, 200, history.OK, "", []interval{{100, 110}}},
-		"a mismatch":         {150, 151, history.Fail, history.Mismatch, []interval{{100, 200}}},
-		"a refusal":          {150, 151, history.Fail, "no leader", []interval{{100, 150}}},
-		"a timeout":          {90, 140, history.Info, "timeout", nil},
-		"an earlier timeout": {10, 60, history.Info, "timeout", []interval{{100, 200}}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			about, err := json.Marshal(history.Test{Version: 1, Nodes: []string{"n1"}, OpTimeout: 50})
-			require.NoError(t, err)
-			h := &history.History{}
-			require.NoError(t, h.Append(history.Event{Process: history.Controller, Kind: history.Note, F: history.FTest, Value: about}))
-			require.NoError(t, h.Append(history.Event{At: c.begin, Kind: history.Invoke, F: "cas"}))
-			require.NoError(t, h.Append(history.Event{At: c.end, Kind: c.kind, F: "cas", Err: c.err}))
-			require.Equal(t, c.idle, writeTimes{done: []time.Duration{100, 200}}.idleGaps(h, isWrite))
-		})
-	}
 }
 
 func TestFailoverSamples(t *testing.T) {
@@ -300,7 +274,7 @@ func TestFailoverSamples(t *testing.T) {
 			notes.Claims = append(notes.Claims, history.Observed[history.Claim]{At: checktest.Millis(c.elected), Node: "n3", What: history.Claim{Term: 2}})
 		}
 		got := ""
-		for _, s := range FailoverSamples(h) {
+		for _, s := range Measure(h).FailoverSamples() {
 			got += fmt.Sprintf("%s %s;", s.Outcome, s.Elapsed)
 		}
 		require.Equal(t, c.want, got, name)
@@ -311,7 +285,7 @@ func TestFailoverSamples(t *testing.T) {
 func TestTheSlowestFailoverCounts(t *testing.T) {
 	h, _, err := history.ReadFile("testdata/slowest-failover.jsonl.zst")
 	require.NoError(t, err)
-	require.Equal(t, checktest.Millis(7667), Failovers(h)[0].NewLeader.Most.Round(checktest.Millis(1)))
+	require.Equal(t, checktest.Millis(7667), Measure(h).Failovers()[0].NewLeader.Most.Round(checktest.Millis(1)))
 	results, err := checktest.BuiltIn().Run(t.Context(), h, nil, checking.Options{Thresholds: []string{"failover.max<7s"}})
 	require.NoError(t, err)
 	require.Equal(t, checking.Invalid, checking.Worst(results), results[0].Why)
@@ -328,15 +302,19 @@ func TestTimingCaveat(t *testing.T) {
 }
 
 func TestDowntimeAfterAHeal(t *testing.T) {
-	fault, writes := history.Fault{Began: 10, Healed: 20}, writeTimes{done: []time.Duration{0, 9, 12, 16, 21, 30, 31, 90, 91, 200}}
-	require.Equal(t, interval{21, 30}, writes.downtime(fault, []history.Fault{{Began: 32}}))
-	require.Equal(t, interval{31, 90}, writes.downtime(fault, nil))
-	writes.lastTry = 180
-	require.Equal(t, interval{91, 180}, writes.downtime(fault, nil))
+	var gaps []gap
+	for writes := []time.Duration{0, 9, 12, 16, 21, 30, 31, 90, 91}; len(writes) > 1; writes = writes[1:] {
+		gaps = append(gaps, gap{interval: interval{writes[0], writes[1]}})
+	}
+	fault := history.Fault{Began: 10, Healed: 20}
+	require.Equal(t, interval{21, 30}, downtime(gaps, fault, []history.Fault{{Began: 32}}))
+	require.Equal(t, interval{31, 90}, downtime(gaps, fault, nil))
+	gaps = append(gaps, gap{interval: interval{91, 180}, unfinished: true})
+	require.Equal(t, interval{91, 180}, downtime(gaps, fault, nil))
 }
 
 func TestAnUnconfirmedFaultHidesNoOutage(t *testing.T) {
 	h := outagesOf(t, history.Test{}, follower, outage{family: "move-leader", down: "[]", served: 8000}, follower)
 	h.Notes().Faults[1].Confirmed = false
-	require.Equal(t, checktest.Millis(8000), Failovers(h)[0].Downtime.Most)
+	require.Equal(t, checktest.Millis(8000), Measure(h).Failovers()[0].Downtime.Most)
 }

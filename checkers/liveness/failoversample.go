@@ -4,21 +4,20 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// FailoverSample is one occasion on which faults took the leader from a cluster.
+// FailoverSample is one occasion on which a cluster lost its leader: it was down or cut off, or it stopped serving.
 type FailoverSample struct {
-	// Fault is the family of the fault that removed the leader.
+	// Fault is the family of the fault that stopped the leader, or whose heal did. It is empty if there was none.
 	Fault string `json:"fault"`
-	// Leader is the node that was removed.
+	// Leader is the node that stopped.
 	Leader string `json:"leader"`
 	// Successor is the next node that won an election, which may be Leader again. It is empty if there was none.
 	Successor string `json:"successor,omitempty"`
-	// From is when the leader was removed. Elapsed is the time until the outcome, without NoQuorum, the time in which
+	// From is when the leader stopped. Elapsed is the time until the outcome, without NoQuorum, the time in which
 	// other faults allowed no election.
 	From     time.Duration `json:"from_ns"`
 	Elapsed  time.Duration `json:"took_ns"`
@@ -50,16 +49,16 @@ const (
 )
 
 // FailoverSamples returns every loss of a leader, in order. All figures of failover time are statistics of these.
-func FailoverSamples(h *history.History) (samples []FailoverSample) {
-	m := failoverMeter{notes: h.Notes(), absences: absencesOf(h.Notes()), commits: commitsOf(h)}
+func (s *Service) FailoverSamples() (samples []FailoverSample) {
+	m := failoverMeter{Service: s, absences: absencesOf(s.notes), commits: commitsOf(s.h)}
 	// A claim without a majority ends no failover.
-	leaders := slices.DeleteFunc(leadersOf(m.notes), func(l leaderChange) bool {
+	leaders := slices.DeleteFunc(slices.Clone(s.leaders), func(l leaderChange) bool {
 		return slices.ContainsFunc(m.absences, func(a absence) bool {
 			return a.inForce < l.at && l.at < a.fault.Healing && a.impact.CutOff(l.node, m.notes.MembersAt(l.at))
 		})
 	})
 	for i, leader := range leaders {
-		next := leaderChange{at: h.End()}
+		next := leaderChange{at: s.h.End()}
 		if i+1 < len(leaders) {
 			next = leaders[i+1]
 		}
@@ -107,7 +106,7 @@ func commitsOf(h *history.History) (commits []interval) {
 }
 
 type failoverMeter struct {
-	notes    *history.Notes
+	*Service
 	absences []absence
 	commits  []interval
 }
@@ -126,8 +125,7 @@ func (m failoverMeter) reign(leader, next leaderChange) (samples []FailoverSampl
 		if a.from < measured || a.inForce < leader.at || !a.fault.Confirmed || !m.removes(a, leader.node) {
 			continue
 		}
-		family, _, _ := strings.Cut(a.fault.F, ":")
-		s := FailoverSample{Fault: family, Leader: leader.node, From: max(a.from, leader.at)}
+		s := FailoverSample{Fault: familyOf(*a.fault), Leader: leader.node, From: max(a.from, leader.at)}
 		if slices.Contains(a.impact.Down, leader.node) && a.inForce-a.from > slowInjection {
 			s.From = m.lastCommit(s.From, min(a.inForce, next.at-claimLag))
 		}
@@ -142,14 +140,26 @@ func (m failoverMeter) reign(leader, next leaderChange) (samples []FailoverSampl
 		default:
 			s.Outcome, s.Successor = Elected, next.node
 		}
-		s.NoQuorum = m.withoutQuorum(interval{s.From, measured})
-		s.Elapsed = measured - s.From - s.NoQuorum
-		if a.impact.Quorate(m.notes.MembersAt(a.from)) { // a fault of the majority is an outage, and not a failover
+		s = m.endingAt(s, measured)
+		// A fault of the majority leaves no time for an election, unless the leader is still missing after the heal.
+		if s.Successor != "" || a.impact.Quorate(m.notes.MembersAt(a.from)) || s.Elapsed >= m.electionTimeout() {
 			samples = append(samples, s)
 		}
 	}
+	for _, stop := range m.stops(leader, next) {
+		samples = m.withStop(samples, stop)
+	}
 	return samples
 }
+
+// endingAt returns a sample with its durations.
+func (m failoverMeter) endingAt(s FailoverSample, end time.Duration) FailoverSample {
+	s.NoQuorum = m.withoutQuorum(interval{s.From, end})
+	s.Elapsed = end - s.From - s.NoQuorum
+	return s
+}
+
+func (s FailoverSample) end() time.Duration { return s.From + s.Elapsed + s.NoQuorum }
 
 // impactAt combines the faults that are active at a time.
 func (m failoverMeter) impactAt(at time.Duration) (all history.Impact) {

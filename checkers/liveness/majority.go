@@ -68,7 +68,7 @@ func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok
 			break
 		}
 		refused := c.Err() == history.OverLimit || c.Err() == history.Taken
-		inGap := c.Begin() >= gap.from && j.returned(c) <= gap.to
+		inGap := c.Begin() >= gap.from && returnedAt(j.h, c) <= gap.to
 		if inGap && c.Kind() != history.OK && !refused && j.needsQuorum(c) && slices.Contains(p.survivors, c.Node()) {
 			tried = append(tried, c)
 		}
@@ -77,8 +77,10 @@ func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok
 		return s, false
 	}
 	first := tried[0]
-	last := slices.MaxFunc(tried, func(a, b history.Call) int { return cmp.Compare(j.returned(a), j.returned(b)) })
-	if j.returned(last)-first.Begin() < bound {
+	last := slices.MaxFunc(tried, func(a, b history.Call) int {
+		return cmp.Compare(returnedAt(j.h, a), returnedAt(j.h, b))
+	})
+	if returnedAt(j.h, last)-first.Begin() < bound {
 		return s, false
 	}
 	if j.excuses.QuorumUncertain(first.Index(), p.survivors, gap.from, gap.to, j.needsQuorum) {
@@ -88,7 +90,7 @@ func (j *stallJudge) stalledMajority(p healthyPeriod, gap interval) (s stall, ok
 	s = stall{interval: gap, nodes: p.survivors, proof: j.unansweredCalls(first.Index(), last.Index())}
 	s.variant = "majority-cannot-write"
 	timedOut := func(c history.Call) bool {
-		return c.Kind() == history.Info && j.returned(c)-c.Begin() >= j.notes.Test.OpTimeout/2
+		return c.Kind() == history.Info && returnedAt(j.h, c)-c.Begin() >= j.notes.Test.OpTimeout/2
 	}
 	s.slow = slices.ContainsFunc(tried, timedOut) && j.keptCommitting(p.survivors, gap)
 	failure := "committed nothing"
@@ -151,11 +153,6 @@ func (j *stallJudge) keptCommitting(survivors []string, gap interval) bool {
 		}
 	}
 	return true
-}
-
-// returned returns when a client stopped waiting for a call, even if its outcome is indeterminate.
-func (j *stallJudge) returned(c history.Call) time.Duration {
-	return j.h.Event(j.h.Op(c.Index()).Return.Index).At
 }
 
 // electionRounds returns when each member began a round of an election. One that keeps doing so runs, however long its

@@ -85,8 +85,8 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, te
 	}
 
 	found.add(checkutil.OutageReason(h), allFailed(h))
-	why, text := judgeLoad(h, notes)
-	found.add(checking.TestedTooLittle, why)
+	reason, why, text := judgeLoad(h, notes)
+	found.add(reason, why)
 	for _, view := range h.ByWorkload() {
 		reason, why := vetoFinalReads(view, checkutil.OutageReason(h))
 		if why != "" && view != h {
@@ -94,7 +94,7 @@ func judgeFinished(h *history.History, excuses *excuse.Ledger) (found vetoes, te
 		}
 		found.add(reason, why)
 	}
-	found.add(checking.TestedTooLittle, tooFewWrites(h))
+	found.add(tooFewWrites(h))
 	return found, text
 }
 

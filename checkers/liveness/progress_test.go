@@ -379,7 +379,7 @@ func TestLimitOnWrites(t *testing.T) {
 	r.stuck, r.limited = 40, true
 	h := r.history(t)
 	require.Equal(t, checking.Valid, checktest.Check(t, "recovery", h).Verdict)
-	require.Less(t, Failovers(h)[0].Downtime.Most, 3*time.Second)
+	require.Less(t, Measure(h).Failovers()[0].Downtime.Most, 3*time.Second)
 	progress := checktest.Check(t, "progress", h)
 	require.Equal(t, checking.Unknown, progress.Verdict)
 	require.Contains(t, progress.Why, "stopped writing at 7.000 s")

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/internal/crash"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
 	"github.com/sunder-dev/sunder/harness/foreign"
@@ -15,8 +16,8 @@ import (
 )
 
 // judgeLoad requires enough successful calls before, during and after the faults, as a rate over the time in which a
-// quorum was reachable. It returns either the reason for a veto or a summary.
-func judgeLoad(h *history.History, notes *history.Notes) (why, text string) {
+// quorum was reachable. It returns either a veto or a summary.
+func judgeLoad(h *history.History, notes *history.Notes) (reason checking.Reason, why, text string) {
 	whole, _ := notes.Phase(history.PhaseLoad)
 	span := interval{whole.From, h.End()}
 	if recovering, ok := notes.Phase(history.PhaseRecover); ok {
@@ -29,46 +30,42 @@ func judgeLoad(h *history.History, notes *history.Notes) (why, text string) {
 	parts := reachable(notes, span)
 	e := loadBoundsOf(notes, span)
 	n := successesIn(h, span, parts, e)
-	advice := func(from, to time.Duration, more string) func() string { // it reads all calls, and is seldom needed
-		return func() string { return remedy(h, interval{from, to}, moreLoad+more) }
-	}
 	if len(notes.Faults) == 0 {
 		all := n.before + n.during + n.after
-		if why := tooFew(all, length(parts, span), floor, "", advice(span.from, span.to, "")); why != "" {
-			return why, ""
-		}
-		return "", fmt.Sprintf("%s succeeded, %s a second; sunder injected no faults",
-			prose.Count(all, "operation"), formatRate(float64(all)/(span.to-span.from).Seconds()))
+		reason, why = loadPeriod{interval: span, calls: all, quorate: length(parts, span), wanted: floor}.veto(h, parts)
+		return reason, why, fmt.Sprintf("%s succeeded, %s a second; sunder injected no faults",
+			prose.Count(all, "operation"), formatRate(float64(all)/span.length().Seconds()))
 	}
-	var during string
+
+	before := loadPeriod{interval: interval{span.from, e.first}, name: " before the first fault", calls: n.before}
+	// The first calls meet new connections and cold caches, and a schedule does not wait for them as random faults do.
+	// A short start therefore needs only minCalls. Its rate still counts as part of the whole load's.
+	before.quorate = length(parts, before.interval)
+	if before.quorate >= warmUp {
+		before.wanted = floor
+	}
+	periods := []loadPeriod{{interval: span, calls: n.served, quorate: length(parts, span), wanted: floor}, before}
 	// If no quorum was ever reachable during the faults, as in a power failure of the whole cluster, no call can
 	// succeed. Such a run still tests durability.
 	if quorate := length(parts, e.inForce); quorate > 0 {
-		during = tooFew(n.during, quorate, electionShare*floor, " between the first fault and the last heal",
-			advice(e.first, e.last, ", or use shorter faults (--hold)"))
+		periods = append(periods, loadPeriod{
+			interval: interval{e.first, e.last}, name: " between the first fault and the last heal", calls: n.during,
+			quorate: quorate, wanted: electionShare * floor, advice: ", or use shorter faults (--hold)",
+		})
 	}
-	// The first calls meet new connections and cold caches, and a schedule does not wait for them as random faults do.
-	// A short start therefore needs only minCalls. Its rate still counts as part of the whole load's.
-	start := length(parts, interval{span.from, e.first})
-	startFloor := floor
-	if start < warmUp {
-		startFloor = 0
-	}
-	for _, why := range []string{
-		tooFew(n.served, length(parts, span), floor, "", advice(span.from, span.to, "")),
-		tooFew(n.before, start, startFloor, " before the first fault", advice(span.from, e.first, "")),
-		during,
-		tooFew(n.after, length(parts, interval{min(n.again, span.to), span.to}), floor, " after the last heal",
-			advice(e.last, span.to, ", or --time-limit")),
-	} {
-		if why != "" {
-			return why, ""
+	periods = append(periods, loadPeriod{
+		interval: interval{e.last, span.to}, name: " after the last heal", calls: n.after,
+		quorate: length(parts, interval{min(n.again, span.to), span.to}), wanted: floor, advice: ", or --time-limit",
+	})
+	for _, p := range periods {
+		if reason, why = p.veto(h, parts); why != "" {
+			return reason, why, ""
 		}
 	}
-	faults := describeFaults(notes.Faults)
-	return "", fmt.Sprintf(
+	return "", "", fmt.Sprintf(
 		"%s; %d operations succeeded before, %d during and %d after them, %s a second while a quorum could be reached",
-		faults, n.before, n.during, n.after, formatRate(float64(n.served)/max(length(parts, span).Seconds(), 1e-9)))
+		describeFaults(notes.Faults), n.before, n.during, n.after,
+		formatRate(float64(n.served)/max(length(parts, span).Seconds(), 1e-9)))
 }
 
 // describeFaults counts the faults of a run that has passed.
@@ -160,21 +157,47 @@ func successesIn(h *history.History, span interval, quorate []interval, e loadBo
 	return n
 }
 
-// tooFew explains why n calls are too few for a period, with a remedy, or returns "" if they suffice. quorate is how
-// long a quorum was reachable in that period.
-func tooFew(n int, quorate time.Duration, wanted float64, where string, remedy func() string) string {
-	switch rate := float64(n) / max(quorate.Seconds(), 1e-9); {
-	case n == 0:
-		return fmt.Sprintf("no operation succeeded%s: %s", where, remedy())
-	case n < minCalls:
-		return fmt.Sprintf("only %s succeeded%s, and %d are needed: %s",
-			prose.Count(n, "operation"), where, minCalls, remedy())
-	case quorate >= minRatePeriod && rate < wanted:
+// A loadPeriod is a part of the load that must have enough successful calls.
+type loadPeriod struct {
+	interval
+	name, advice string
+	calls        int
+	quorate      time.Duration // the time in which the wanted rate is required
+	wanted       float64
+}
+
+// shortfall explains why the calls are too few, or returns "" if they suffice.
+func (p loadPeriod) shortfall() string {
+	switch rate := float64(p.calls) / max(p.quorate.Seconds(), 1e-9); {
+	case p.calls == 0:
+		return "no operation succeeded" + p.name
+	case p.calls < minCalls:
+		return fmt.Sprintf("only %s succeeded%s, and %d are needed", prose.Count(p.calls, "operation"), p.name, minCalls)
+	case p.quorate >= minRatePeriod && rate < p.wanted:
 		return fmt.Sprintf("only %s succeeded%s in the %.1f s in which a quorum could be reached: %s a second, and %s are "+
-			"required (--min-rate): %s", prose.Count(n, "operation"), where, quorate.Seconds(), formatRate(rate),
-			formatRate(wanted), remedy())
+			"required (--min-rate)", prose.Count(p.calls, "operation"), p.name, p.quorate.Seconds(), formatRate(rate),
+			formatRate(p.wanted))
 	}
 	return ""
+}
+
+// veto returns the shortfall of a period with its cause or its remedy. Outages are the cause if they took most of the
+// time with a quorum, or if the calls would have sufficed without them.
+func (p loadPeriod) veto(h *history.History, quorate []interval) (checking.Reason, string) {
+	why := p.shortfall()
+	if why == "" {
+		return "", ""
+	}
+	quorate = clipped(quorate, p.interval)
+	lost, outage := Measure(h).lostIn(quorate)
+	all := length(quorate, p.interval)
+	if 2*lost < all {
+		p.calls = int(float64(p.calls) * all.Seconds() / (all - lost).Seconds())
+	}
+	if lost > 0 && (2*lost >= all || p.shortfall() == "") {
+		return checking.Outage, fmt.Sprintf("%s, so %s%s", outage, why, prose.IfSet("; %s", remedy(h, p.interval, "")))
+	}
+	return checking.TestedTooLittle, why + ": " + remedy(h, p.interval, moreLoad+p.advice)
 }
 
 const moreLoad = "raise --rate or --clients"
@@ -212,7 +235,7 @@ func remedy(h *history.History, period interval, otherwise string) string {
 const minWrites = 30
 
 // tooFewWrites explains why a run has too few acknowledged writes, or returns "".
-func tooFewWrites(h *history.History) string {
+func tooFewWrites(h *history.History) (checking.Reason, string) {
 	notes, writes, needed := h.Notes(), 0, minWrites
 	for c := range h.Calls() {
 		if c.Kind() == history.OK && isWrite(notes, c) {
@@ -223,11 +246,22 @@ func tooFewWrites(h *history.History) string {
 		needed = minCalls
 	}
 	if writes >= needed {
-		return ""
+		return "", ""
 	}
-	return fmt.Sprintf("the run has only %s, and %d are needed to notice lost ones: %s",
-		prose.Count(writes, "acknowledged write"), needed, remedy(h, interval{0, history.Never},
-			moreLoad+", or --time-limit"))
+	why := fmt.Sprintf("the run has only %s, and %d are needed to notice lost ones",
+		prose.Count(writes, "acknowledged write"), needed)
+	if outage := mostlyOut(h, reachable(notes, loadOf(h))); outage != "" && writes > 0 {
+		return checking.Outage, outage + ", so " + why
+	}
+	return checking.TestedTooLittle, why + ": " + remedy(h, interval{0, history.Never}, moreLoad+", or --time-limit")
+}
+
+// mostlyOut describes the longest outage of some periods, if outages took most of their time.
+func mostlyOut(h *history.History, periods []interval) string {
+	if lost, outage := Measure(h).lostIn(periods); 2*lost >= length(periods, interval{0, history.Never}) {
+		return outage
+	}
+	return ""
 }
 
 // formatRate formats a rate with three significant digits, or as an integer from 100 on.

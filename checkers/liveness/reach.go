@@ -3,6 +3,7 @@ package liveness
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -10,10 +11,20 @@ import (
 
 type interval struct{ from, to time.Duration }
 
+func (i interval) length() time.Duration { return i.to - i.from }
+
 // reachable returns the parts of a span in which the faults left a quorum reachable. That requires a running member
 // whose two-way links connect it to a majority, itself included. A link that loses packets counts as cut, because it is
 // not known how much gets through.
 func reachable(notes *history.Notes, span interval) []interval {
+	return periodsWith(notes, span, func(t history.Impact, members []string) bool {
+		t.Cut = slices.Concat(t.Cut, t.Lossy)
+		return t.Served(members)
+	})
+}
+
+// periodsWith returns the parts of a span in which the combined impact of the active faults meets a condition.
+func periodsWith(notes *history.Notes, span interval, holds func(t history.Impact, members []string) bool) []interval {
 	times := []time.Duration{span.from, span.to}
 	add := func(t time.Duration) {
 		if t > span.from && t < span.to {
@@ -29,36 +40,25 @@ func reachable(notes *history.Notes, span interval) []interval {
 	}
 	slices.Sort(times)
 	times = slices.Compact(times)
+
 	var parts []interval
+	var active []*history.Fault
+	begun := 0
 	for i := 1; i < len(times); i++ {
 		part := interval{times[i-1], times[i]}
-		if !quorate(notes.Faults, notes.MembersAt(part.from), part) {
-			continue
+		for ; begun < len(notes.Faults) && notes.Faults[begun].Began < part.to; begun++ {
+			active = append(active, &notes.Faults[begun])
 		}
-		if n := len(parts); n > 0 && parts[n-1].to == part.from {
-			parts[n-1].to = part.to
-		} else {
+		active = slices.DeleteFunc(active, func(f *history.Fault) bool { return f.Healed <= part.from })
+		var all history.Impact
+		for _, f := range active {
+			all = all.And(f.Impact)
+		}
+		if holds(all, notes.MembersAt(part.from)) {
 			parts = append(parts, part)
 		}
 	}
-	return parts
-}
-
-// quorate reports whether clients can reach a quorum during a part of a run in which no fault begins or ends.
-func quorate(faults []history.Fault, nodes []string, part interval) bool {
-	var taken history.Impact
-	for _, f := range faults {
-		if f.Began >= part.to || f.Healed <= part.from {
-			continue
-		}
-		taken.Down = append(taken.Down, f.Impact.Down...)
-		taken.Stranded = append(taken.Stranded, f.Impact.Stranded...)
-		taken.Stalled = append(taken.Stalled, f.Impact.Stalled...)
-		taken.Frozen = append(taken.Frozen, f.Impact.Frozen...)
-		taken.ReadOnly, taken.Idle = taken.ReadOnly || f.Impact.ReadOnly, taken.Idle || f.Impact.Idle
-		taken.Cut = append(taken.Cut, slices.Concat(f.Impact.Cut, f.Impact.Lossy)...)
-	}
-	return taken.Served(nodes)
+	return merged(parts)
 }
 
 // merged returns the union of intervals, sorted.
@@ -85,12 +85,36 @@ func within(parts []interval, t time.Duration) bool {
 	return i < len(parts) && parts[i].from <= t
 }
 
-// length returns the total duration of intervals, clipped to a span.
-func length(parts []interval, span interval) (sum time.Duration) {
-	for _, p := range parts {
-		if from, to := max(p.from, span.from), min(p.to, span.to); to > from {
-			sum += to - from
+// clipped returns the parts of some sorted, disjoint intervals that lie in a span.
+func clipped(parts []interval, span interval) (inside []interval) {
+	first := sort.Search(len(parts), func(i int) bool { return parts[i].to > span.from })
+	for _, p := range parts[first:] {
+		if p.from >= span.to || span.to <= span.from {
+			break
 		}
+		inside = append(inside, interval{max(p.from, span.from), min(p.to, span.to)})
+	}
+	return inside
+}
+
+// length returns the total duration of some sorted, disjoint intervals, clipped to a span.
+func length(parts []interval, span interval) (sum time.Duration) {
+	for _, p := range clipped(parts, span) {
+		sum += p.length()
 	}
 	return sum
+}
+
+// without returns what is left of a span if some sorted, disjoint intervals are taken away.
+func without(span interval, holes []interval) (rest []interval) {
+	for _, hole := range clipped(holes, span) {
+		if hole.from > span.from {
+			rest = append(rest, interval{span.from, hole.from})
+		}
+		span.from = hole.to
+	}
+	if span.to > span.from {
+		rest = append(rest, span)
+	}
+	return rest
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/checkers/coordination"
 	"github.com/sunder-dev/sunder/checkers/internal/checkutil"
 	"github.com/sunder-dev/sunder/checkers/internal/excuse"
 	"github.com/sunder-dev/sunder/checkers/internal/prose"
@@ -24,45 +23,6 @@ type recovery struct{ checking.Options }
 // first.
 const recordingDelay = 10 * time.Second
 
-// KindAvailability attaches an [Availability].
-const KindAvailability = "availability"
-
-// Availability summarizes the outages of a run. Periods that never ended are omitted.
-type Availability struct {
-	// Longest is the longest period under load without a successful call, and From is its start.
-	Longest time.Duration `json:"longest_ns"`
-	From    time.Duration `json:"longest_from_ns"`
-	// AfterFault is the time from a fault taking effect to the next success. AfterHeal is the time from a heal to the
-	// first success of a call that began after it. NewLeader is the time from a fault taking effect until a
-	// node claims a new term. It counts only claims before the heal; see [Failover] for the failover time.
-	AfterFault Distribution `json:"after_fault"`
-	AfterHeal  Distribution `json:"after_heal"`
-	NewLeader  Distribution `json:"new_leader"`
-}
-
-// Distribution is the count, median and maximum of some durations.
-type Distribution struct {
-	N      int           `json:"n"`         // the number of durations
-	Median time.Duration `json:"median_ns"` // their median
-	Most   time.Duration `json:"most_ns"`   // their maximum
-	// MostFrom is when the longest of the periods began.
-	MostFrom time.Duration `json:"most_from_ns,omitempty"`
-	// P90 and P99 are percentiles. Only a [Failover] has them.
-	P90 time.Duration `json:"p90_ns,omitempty"`
-	P99 time.Duration `json:"p99_ns,omitempty"`
-}
-
-func summarize(periods []interval) Distribution {
-	if len(periods) == 0 {
-		return Distribution{}
-	}
-	slices.SortFunc(periods, func(a, b interval) int { return cmp.Compare(a.to-a.from, b.to-b.from) })
-	median, longest := periods[len(periods)/2], periods[len(periods)-1]
-	return Distribution{
-		N: len(periods), Median: median.to - median.from, Most: longest.to - longest.from, MostFrom: longest.from,
-	}
-}
-
 func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 	notes := h.Notes()
 	span, ok := notes.Phase(history.PhaseLoad)
@@ -70,14 +30,13 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 		return checking.Unknownf("the cluster never served, so there was nothing to recover: look at the node logs").
 			Because(checking.NotServing)
 	}
-	served, firsts := successes(h, span.From)
+	firsts := successes(h, span.From)
 	end := h.End()
 	if p, ok := notes.Phase(history.PhaseRecover); ok {
 		end = p.From
 	}
-	a := availability(notes, served, firsts, interval{span.From, end})
 	r := c.judgeRecovery(h, firsts, end)
-	if r.Verdict == checking.Invalid && len(served) == 0 {
+	if r.Verdict == checking.Invalid && len(firsts) == 0 {
 		r = checking.Unknownf("no call ever succeeded, so there was no service to recover: look at the node logs").
 			Because(checkutil.OutageReason(h))
 	}
@@ -85,11 +44,7 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 		r = checking.Unknownf("%s, but %s", r.Why, prose.Quote(doubt)).Because(checking.NotServing)
 	}
 	recovered := r.Verdict == checking.Valid
-	if recovered {
-		r.Why += fmt.Sprintf("; the longest time without a success was %s, from %s on",
-			prose.Seconds(a.Longest), prose.Seconds(a.From))
-	}
-	if len(served) > 0 {
+	if len(firsts) > 0 {
 		r = judgeStalls(h, r)
 	}
 	if recovered && r.Verdict != checking.Invalid {
@@ -99,7 +54,6 @@ func (c recovery) Check(_ context.Context, h *history.History) checking.Result {
 			r = turns
 		}
 	}
-	r.Attach = checking.Attach(KindAvailability, a)
 	return r
 }
 
@@ -259,20 +213,18 @@ func stuckLock(h *history.History, notes *history.Notes, final history.Span, bou
 // firstSuccess is the earliest successful completion among the calls that began at or after began.
 type firstSuccess struct{ began, succeeded time.Duration }
 
-// successes returns the sorted completion times of successful calls, and a firstSuccess for the start of each.
-func successes(h *history.History, from time.Duration) (ends []time.Duration, firsts []firstSuccess) {
+// successes returns a firstSuccess for the start of each successful call.
+func successes(h *history.History, from time.Duration) (firsts []firstSuccess) {
 	notes := h.Notes()
 	for c := range h.Calls() {
 		if c.Kind() == history.OK && c.End() >= from && !notes.Lasts(c.F()) {
-			ends = append(ends, c.End())
 			firsts = append(firsts, firstSuccess{c.Begin(), c.End()})
 		}
 	}
-	slices.Sort(ends)
 	for i := len(firsts) - 2; i >= 0; i-- {
 		firsts[i].succeeded = min(firsts[i].succeeded, firsts[i+1].succeeded)
 	}
-	return ends, firsts
+	return firsts
 }
 
 // firstAfter returns the earliest successful completion among the calls that began at or after t.
@@ -284,50 +236,6 @@ func firstAfter(firsts []firstSuccess, t time.Duration) time.Duration {
 		return history.Never
 	}
 	return firsts[i].succeeded
-}
-
-// availability measures the outages under load.
-func availability(notes *history.Notes, served []time.Duration, firsts []firstSuccess, span interval) (a Availability) {
-	last := span.from
-	for _, t := range append(slices.Clone(served), span.to) {
-		t = min(t, span.to)
-		if t-last > a.Longest {
-			a.Longest, a.From = t-last, last
-		}
-		last = max(last, t)
-	}
-	var afterFault, afterHeal, elected []interval
-	elections := coordination.Elections(notes)
-	for _, f := range notes.Faults {
-		if f.Confirmed {
-			if i, _ := slices.BinarySearch(served, f.InForce); i < len(served) {
-				afterFault = append(afterFault, interval{f.InForce, served[i]})
-			}
-			if t, ok := newLeader(elections, f, nil); ok {
-				elected = append(elected, interval{f.InForce, f.InForce + t})
-			}
-		}
-		if f.Healed != history.Never {
-			if t := firstAfter(firsts, f.Healed); t != history.Never {
-				afterHeal = append(afterHeal, interval{f.Healed, t})
-			}
-		}
-	}
-	a.AfterFault, a.AfterHeal, a.NewLeader = summarize(afterFault), summarize(afterHeal), summarize(elected)
-	return a
-}
-
-// newLeader returns the time from when a fault took effect until a node outside taken won an election.
-// all lists the elections. It returns false if no such node won before the heal began.
-func newLeader(all []history.Observed[history.Claim], f history.Fault, taken []string) (time.Duration, bool) {
-	i, _ := slices.BinarySearchFunc(all, f.InForce,
-		func(e history.Observed[history.Claim], t time.Duration) int { return cmp.Or(cmp.Compare(e.At, t), -1) })
-	for ; i < len(all) && all[i].At < f.Healing; i++ {
-		if !slices.Contains(taken, all[i].Node) {
-			return all[i].At - f.InForce, true
-		}
-	}
-	return 0, false
 }
 
 // Starved explains why a run got too little CPU time. It returns "" if it got enough, or if that was not recorded.

@@ -1,7 +1,6 @@
 package liveness
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -33,12 +32,11 @@ func requireGolden(t *testing.T, name, got string) {
 }
 
 func TestAvailability(t *testing.T) {
-	r := checktest.Check(t, "recovery", passingRun().history(t))
-	var a Availability
-	require.NoError(t, json.Unmarshal(r.Attach[0].Data, &a))
+	a := Measure(passingRun().history(t)).Availability()
 	require.Equal(t, 3, a.AfterFault.N)
 	require.Equal(t, 3, a.AfterHeal.N)
-	require.Less(t, a.Longest, 100*time.Millisecond)
+	require.Empty(t, a.Outage.Fault, "writes are rare, but none waited")
+	require.Less(t, a.Longest, time.Second)
 }
 
 // A healed cluster must serve within the timeout, unless the machine was starved.

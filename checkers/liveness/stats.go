@@ -58,10 +58,13 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 	}
 	broken = merged(broken)
 	// If faults never leave a quorum for long, as with a single node, no success can be required.
-	could := time.Duration(0)
+	whole := interval{0, h.End()}
+	quorate := reachable(notes, whole)
+	var couldServe []interval
 	for _, b := range broken {
-		could += length(reachable(notes, b), b)
+		couldServe = append(couldServe, clipped(quorate, b)...)
 	}
+	could := length(couldServe, whole)
 	under := make(map[string]bool)          // operations that succeeded during a fault
 	errs := make(map[string]map[string]int) // by operation: the count of each error
 	for c := range h.Calls() {
@@ -154,9 +157,12 @@ func (stats) Check(_ context.Context, h *history.History) checking.Result {
 		r.Verdict, r.Why = checking.Unknown, fmt.Sprintf("%s never succeeded: %sa longer run or --op-timeout, "+
 			"more clients or another mix may help", firstFew(never), answer)
 	case len(calm) > 0:
-		r.Verdict, r.Why = checking.Unknown, fmt.Sprintf(
-			"%s never succeeded while there were faults: more clients, shorter faults or a longer run may help",
-			firstFew(calm))
+		r.Verdict, r.Why = checking.Unknown, firstFew(calm)+" never succeeded while there were faults"
+		if outage := mostlyOut(h, couldServe); outage != "" {
+			r.Why = outage + ", so " + r.Why
+			return r.Because(checking.Outage)
+		}
+		r.Why += ": more clients, shorter faults or a longer run may help"
 	default:
 		return r
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 )
 
-// A threshold is an upper limit on a statistic of [Failovers].
+// A threshold is an upper limit on a statistic of [Service.Failovers].
 type threshold struct {
 	text, metric, family, statistic string
 	limit                           time.Duration
@@ -63,14 +63,15 @@ func (texts thresholds) Check(_ context.Context, h *history.History) checking.Re
 		return checking.Unknownf("the servers' clocks ran %d times as fast, so their failover was too; use --speed 1",
 			t.Speed)
 	}
-	failovers := failoversOf(h, writesOf(h, isWrite)) // a lower bound, so that an exceeded limit is certain
+	service := Measure(h)
+	failovers := service.Failovers()
 	var results []checking.Result
 	for _, text := range texts {
 		t, err := parseThreshold(text)
 		if err != nil {
 			return checking.Unknownf("%s", prose.Printable(err.Error()))
 		}
-		results = append(results, t.check(h, failovers))
+		results = append(results, t.check(service, failovers))
 	}
 	all := checking.Result{Verdict: checking.Worst(results), Tally: new(checking.NewTally(len(results), "threshold", nil))}
 	var whys []string
@@ -87,18 +88,18 @@ func (texts thresholds) Check(_ context.Context, h *history.History) checking.Re
 	return all.Because(worst.Reason)
 }
 
-func (t threshold) check(h *history.History, failovers []Failover) checking.Result {
-	f := t.selectFrom(failovers)
-	spread, measured := f.Downtime, f.Downtime.N > 0
+func (t threshold) check(s *Service, failovers []Failover) checking.Result {
+	h, f := s.h, t.selectFrom(failovers)
+	spread := f.Downtime
 	if t.metric == "failover" {
-		spread, measured = f.NewLeader, f.NewLeader.N > f.Unfinished
+		spread = f.NewLeader
 	}
 	value := t.of(spread)
 	text := fmt.Sprintf("%s over %s", value.Round(time.Millisecond), prose.Count(spread.N, "fault"))
 	worst := value // if each unfinished failover had never ended
 	if t.metric == "failover" && f.Unfinished > 0 {
 		text += fmt.Sprintf(", of which %d had no new leader", f.Unfinished)
-		elected, _, _ := countedSamples(FailoverSamples(h), t.family)
+		elected, _, _ := countedSamples(s.FailoverSamples(), t.family)
 		worst = t.of(withPercentiles(append(elected, slices.Repeat([]interval{{0, history.Never}}, f.Unfinished)...)))
 	}
 	test, _ := h.Test()
@@ -116,7 +117,7 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 			Because(checking.TestedTooLittle)
 	case exceeded && starved != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, text, starved).Because(checking.TestedTooLittle)
-	case exceeded && t.metric == "downtime" && t.holdsUnderLoad(h):
+	case exceeded && t.metric == "downtime" && t.holdsFor(s, s.certainGaps()):
 		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write; use "+
 			"--load steady or raise --rate", t.text, text).Because(checking.TestedTooLittle)
 	case exceeded:
@@ -128,18 +129,18 @@ func (t threshold) check(h *history.History, failovers []Failover) checking.Resu
 	case t.metric == "failover" && spread.N == 0 && f.Handovers > 0:
 		return checking.NewTally(f.Handovers, "fault",
 			nil).Passf("%s holds: each leader handed over, so there was no failover", t.text)
-	case !measured:
+	case spread.N == 0:
 		return checking.Unknownf(
 			"%s was not measured: no %s; use sunder failover, or aim a fault at the leader that outlasts the "+
 				"election, as in --nemesis %s@leader=30s/5s", t.text, map[string]string{
-				"failover": "such fault led to a new leader", "downtime": "such fault was confirmed, or no write succeeded",
+				"failover": "such fault stopped a leader", "downtime": "such fault was confirmed, or no write succeeded",
 			}[t.metric], cmp.Or(t.family, "kill")).Because(checking.TestedTooLittle)
 	case t.exceeds(worst):
 		return checking.Unknownf("%s may be exceeded: at least %s; use faults that last longer than %s",
 			t.text, text, t.limit).Because(checking.TestedTooLittle)
-	case t.metric == "downtime" && !t.holdsForCommits(h):
-		return checking.Unknownf("%s may be exceeded: at least %s, counting lease renewals and writes under a lock, "+
-			"which need no quorum; add the workload register", t.text, text)
+	case t.metric == "downtime" && !t.holdsFor(s, s.possibleGaps()):
+		return checking.Unknownf("%s may be exceeded: at least %s, but at times the clients tried no write that needs a "+
+			"quorum; use --load steady and the workload register", t.text, text).Because(checking.TestedTooLittle)
 	}
 	return checking.NewTally(spread.N, "fault", nil).Passf("%s holds: %s", t.text, text)
 }
@@ -160,21 +161,32 @@ func (t threshold) selectFrom(failovers []Failover) Failover {
 	return Failover{}
 }
 
-// holdsForCommits reports whether a limit on downtime holds if only the writes that need a quorum count. The others can
-// hide an outage. A long gap between commits proves none, though: clients that hold a lock or a lease may not try any.
-func (t threshold) holdsForCommits(h *history.History) bool {
-	return t.holdsFor(h, writesOf(h, needsQuorum))
-}
-
-// holdsUnderLoad reports whether a limit on downtime holds apart from the times at which no write was tried.
-func (t threshold) holdsUnderLoad(h *history.History) bool {
-	writes := writesOf(h, isWrite)
-	return t.holdsFor(h, writes.filled(writes.idleGaps(h, isWrite)))
-}
-
-func (t threshold) holdsFor(h *history.History, writes writeTimes) bool {
-	downtime := t.selectFrom(failoversOf(h, writes)).Downtime
+// holdsFor reports whether a limit on downtime holds for other gaps than the measured ones.
+func (t threshold) holdsFor(s *Service, gaps []gap) bool {
+	downtime := t.selectFrom(s.failovers(gaps)).Downtime
 	return downtime.N > 0 && !t.exceeds(t.of(downtime))
+}
+
+// certainGaps returns the cluster's gaps without the time before a client tried. Only they can exceed a limit.
+func (s *Service) certainGaps() []gap {
+	gaps := slices.Clone(s.cluster.gaps)
+	for i := range gaps {
+		gaps[i].from = gaps[i].tried
+	}
+	return gaps
+}
+
+// possibleGaps returns the whole times between acknowledged writes, in which clients that fell silent may have missed an
+// outage. Only they can keep a limit.
+func (s *Service) possibleGaps() (gaps []gap) {
+	from, pauses := s.load.from, s.pauses()
+	for _, to := range append(slices.Clone(s.cluster.writes), lastCalled(s.h, s.load.to)) {
+		for _, part := range without(interval{from, to}, pauses) {
+			gaps = append(gaps, gap{interval: part})
+		}
+		from = to
+	}
+	return gaps
 }
 
 func (t threshold) of(s Distribution) time.Duration {

@@ -36,9 +36,7 @@ func Default() map[string]Renderer {
 		consistency.KindTotals:   (*Page).keepTotals,
 		raftrules.KindMessages:   (*Page).messages,
 		liveness.KindCounts:      (*Page).counts,
-
-		liveness.KindAvailability: (*Page).availability,
-		checking.KindText:         (*Page).text,
+		checking.KindText:        (*Page).text,
 	}
 }
 
@@ -197,15 +195,6 @@ func (p *Page) alarms(of string, data json.RawMessage) error {
 			Of: of, Heading: fmt.Sprintf("%s logged at %s", x.Node, view.At(x.At)), From: x.At, To: x.At,
 			Text: strings.Join(x.Log, "\n"),
 		})
-	}
-	return err
-}
-
-// availability keeps the availability figures for the design review.
-func (p *Page) availability(_ string, data json.RawMessage) (err error) {
-	p.served, err = checking.Decode[liveness.Availability](data)
-	if err == nil && p.served.Longest > 0 {
-		p.Longest = longestOutage(p.served)
 	}
 	return err
 }

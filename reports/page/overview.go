@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/consistency"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports/internal/impact"
 	"github.com/sunder-dev/sunder/reports/view"
@@ -27,36 +26,32 @@ const (
 	maxBars       = 5000 // with more faults than this, those narrower than a pixel are dropped
 )
 
-// overview draws the whole run on one time axis: faults, leaders, totals, throughput and latency. seen is the time of
-// the violation, or [history.Never].
-func overview(
-	h *history.History, faults []history.Fault, l leaders, seen time.Duration, totals ...consistency.Totals,
-) (drawing, figures) {
+// overview draws the whole run on one time axis: faults, leaders, service, totals, throughput and latency. seen is the
+// time of the violation, or [history.Never].
+func (p *Page) overview(h *history.History, seen time.Duration) (drawing, figures) {
 	a := axis{0, max(h.End(), time.Millisecond), gutter, overviewRight}
 	buckets := fill(h, a)
-	const label = "Faults, leaders, throughput and latency over time"
+	const label = "Faults, leaders, outages, throughput and latency over time"
 	d := drawing{W: overviewWidth, Label: label, To: a.to.Seconds(), Left: a.left, Right: a.right}
 	d.Narrow = &drawing{W: narrowWidth, Label: label}
 	for _, d := range []*drawing{&d, d.Narrow} {
 		a.right = d.W - rightMargin
-		drawOverview(d, a, h, faults, l, seen, totals, buckets)
+		p.drawOverview(d, a, h, seen, buckets)
 	}
 	return d, figuresOf(buckets)
 }
 
-func drawOverview(
-	d *drawing, a axis, h *history.History, faults []history.Fault, l leaders, seen time.Duration,
-	totals []consistency.Totals, buckets []bucket,
-) {
+func (p *Page) drawOverview(d *drawing, a axis, h *history.History, seen time.Duration, buckets []bucket) {
 	y := 24.0
-	y = faultLanes(d, a, y, faults)
+	y = faultLanes(d, a, y, p.faults)
 	top := y
-	y = leaderLanes(d, a, y, l)
+	y = leaderLanes(d, a, y, p.leaders)
 	if y > top {
-		snapshots(d, a, top, l.nodes, h.Notes().LoggedSteps)
+		snapshots(d, a, top, p.leaders.nodes, h.Notes().LoggedSteps)
 	}
+	y = serviceLanes(d, a, y, p.service)
 	y = removalLanes(d, a, y, impact.Removals(h.Notes()))
-	for _, t := range totals {
+	for _, t := range p.totals {
 		y = totalsPanel(d, a, y, t)
 	}
 	load := h.End()

@@ -46,7 +46,8 @@ type Page struct {
 	Known                    bool // whether the history has a description of its run
 	Results                  []checking.Result
 	Summary                  reports.Summary
-	Answers, Brief           []reports.Line
+	Passes                   bool
+	Answers                  []reports.Line
 	KnownBugs                []string
 	Shown                    map[string]bool // checkers that have evidence on the page
 	AllFaults, Unconfirmed   int             // numbers of faults
@@ -60,7 +61,7 @@ type Page struct {
 	Overview                 drawing
 	Faults                   []fault
 	NotesError               string
-	Longest                  *answer // the review's entry on the longest outage
+	Partitions               []reports.Partition
 	Facts                    []fact
 	Files                    []file
 	Duration                 time.Duration
@@ -71,7 +72,7 @@ type Page struct {
 	ScriptHash               template.HTMLAttr
 
 	leaders leaders
-	served  liveness.Availability
+	service *liveness.Service
 	faults  []history.Fault
 	totals  []consistency.Totals
 	aliases *strings.Replacer // replaces node IDs in logs with node names
@@ -145,7 +146,8 @@ func newPage(r reports.Run) *Page {
 		Verdict: checking.Worst(r.Results), Results: r.Results, Trouble: r.Trouble,
 		Summary: r.Summarize(), Duration: r.History.End(), Files: files(r.Dir), Shown: make(map[string]bool),
 		leaders: leadersOf(r.History), faults: notes.Faults, aliases: aliasesOf(notes),
-		Brief: r.Brief(), KnownBugs: r.KnownBugs(), Answers: r.Overview(), Script: script, ScriptHash: scriptHash,
+		service: liveness.Measure(r.History),
+		Passes:  r.Passes(), KnownBugs: r.KnownBugs(), Answers: r.Overview(), Script: script, ScriptHash: scriptHash,
 	}
 	if err := notes.Err(); err != nil {
 		p.NotesError = err.Error()
@@ -191,7 +193,7 @@ func (p *Page) addPictures(r reports.Run) {
 			seen = violation.Facts[i].At
 		}
 	}
-	p.Overview, p.Buckets = overview(r.History, p.faults, p.leaders, seen, p.totals...)
+	p.Overview, p.Buckets = p.overview(r.History, seen)
 }
 
 // addReview adds what a run covered, and how it compares with earlier ones. An imported history has neither.
@@ -199,10 +201,8 @@ func (p *Page) addReview(r reports.Run) {
 	if !p.Known {
 		return
 	}
-	p.Review = review(r.History, p.Test, p.served, r.Results)
-	if p.Longest != nil {
-		p.Review = append(p.Review, *p.Longest)
-	}
+	p.Review = review(r.History, p.Test, p.service, r.Results)
+	p.Partitions = reports.Partitions(r.History, p.service)
 	p.Series = reports.SeriesOf(r.Dir, p.Summary)
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports/internal/impact"
 	"github.com/sunder-dev/sunder/reports/internal/leadership"
 	"github.com/sunder-dev/sunder/reports/view"
 )
@@ -25,18 +27,21 @@ type answer struct {
 }
 
 // review answers operators' questions from the history alone.
-func review(h *history.History, test history.Test, served liveness.Availability, results []checking.Result) []answer {
+func review(h *history.History, test history.Test, service *liveness.Service, results []checking.Result) []answer {
 	load, ok := h.Notes().Phase(history.PhaseLoad)
 	if !ok {
 		load = history.Span{To: h.End()}
 	}
-	v := observed{h, h.Notes(), test, h.Notes().Faults, reigns(h), make(map[string][]leadership.Reign), load, served}
+	v := observed{
+		h: h, notes: h.Notes(), test: test, faults: h.Notes().Faults, reigns: reigns(h), load: load,
+		led: make(map[string][]leadership.Reign), service: service, served: service.Availability(),
+	}
 	for _, r := range v.reigns {
 		v.led[r.Node] = append(v.led[r.Node], r)
 	}
 	var answers []answer
 	for _, ask := range []func() (answer, bool){
-		v.quorum, v.timing, v.stability, v.detection, v.followers, v.minority, v.recovery,
+		v.quorum, v.timing, v.stability, v.detection, v.followers, v.minority, v.recovery, v.longestOutage,
 	} {
 		if a, ok := ask(); ok {
 			answers = append(answers, a)
@@ -60,7 +65,9 @@ type observed struct {
 	reigns []leadership.Reign
 	led    map[string][]leadership.Reign // by node
 	load   history.Span
-	served liveness.Availability
+
+	service *liveness.Service
+	served  liveness.Availability
 }
 
 func (v observed) quorum() (answer, bool) {
@@ -75,6 +82,12 @@ func (v observed) quorum() (answer, bool) {
 	if n%2 == 0 {
 		a.Look = true
 		a.Answer += fmt.Sprintf(" The number is even: %d nodes would tolerate as many failures.", n-1)
+	}
+	if removals := impact.Removals(v.notes); len(removals) > 0 {
+		first := removals[0]
+		a.Look, a.From, a.To = true, first.From, min(first.To, v.h.End())
+		a.Answer += fmt.Sprintf(" But the cluster itself removed a voter %s, first %s at %s, and then needed a majority of "+
+			"the rest.", prose.Count(len(removals), "time"), first.Node, view.At(first.From))
 	}
 	return a, true
 }
@@ -120,26 +133,34 @@ func (v observed) timeouts(d time.Duration) string {
 func (v observed) stability() (answer, bool) {
 	highest, elections, rejoined := uint64(0), 0, 0
 	var calm []time.Duration
+	end := v.h.End()
+	if final, ok := v.notes.Phase(history.PhaseFinal); ok { // from then on, the harness lets each member lead
+		end = final.From
+	}
+	settled := make([]time.Duration, len(v.faults))
+	for i, f := range v.faults {
+		settled[i] = v.service.Settled(f)
+	}
 	for _, r := range v.reigns {
 		if r.Term <= highest {
 			continue
 		}
 		first := highest == 0
 		highest = r.Term
-		if first || r.From < v.load.From || r.From > v.load.To {
+		if first || r.From < v.load.From || r.From > end {
 			continue
 		}
 		elections++
+		begun := sort.Search(len(v.faults), func(i int) bool { return v.faults[i].Began > r.From })
 		switch {
-		case slices.ContainsFunc(v.faults, func(f history.Fault) bool { return r.From >= f.Began && r.From <= f.Healed }):
-		case slices.ContainsFunc(v.faults,
-			func(f history.Fault) bool { return r.From > f.Healed && r.From <= f.Healed+time.Second }):
+		case slices.ContainsFunc(v.faults[:begun], func(f history.Fault) bool { return r.From <= f.Healed }):
+		case slices.ContainsFunc(settled[:begun], func(at time.Duration) bool { return r.From <= at }):
 			rejoined++
 		default:
 			calm = append(calm, r.From)
 		}
 	}
-	minutes := (v.load.To - v.load.From).Minutes()
+	minutes := (end - v.load.From).Minutes()
 	if len(v.reigns) == 0 || minutes <= 0 {
 		return answer{}, false
 	}
@@ -154,7 +175,7 @@ func (v observed) stability() (answer, bool) {
 	case len(calm) == 0 && rejoined == 0:
 		a.Answer += "; all during faults or transfers."
 	case len(calm) == 0:
-		a.Answer += fmt.Sprintf("; %d of them within a second after a heal, and the others during faults.", rejoined)
+		a.Answer += fmt.Sprintf("; %d of them as members returned after a heal, and any others during faults.", rejoined)
 	default:
 		a.Answer += fmt.Sprintf("; %d of them followed no fault.", len(calm))
 	}
@@ -190,13 +211,13 @@ func (v observed) hit(f history.Fault) []string {
 
 // detection reports the failover time.
 func (v observed) detection() (answer, bool) {
-	all := liveness.Failovers(v.h)
+	all := v.service.Failovers()
 	if len(all) == 0 || all[0].NewLeader.N == 0 {
 		return answer{}, false
 	}
 	a, elapsed := answer{Question: "How long does a failover take?"}, all[0].NewLeader
 	if elapsed.N == all[0].Unfinished {
-		a.Look, a.Answer = true, prose.Count(elapsed.N, "fault")+" hit the leader, and no new leader was elected."
+		a.Look, a.Answer = true, "The leader stopped "+prose.Count(elapsed.N, "time")+", and no new leader was elected."
 		return a, true
 	}
 	a.Answer = fmt.Sprintf("%s took %s (median), %s at most%s",
@@ -205,6 +226,10 @@ func (v observed) detection() (answer, bool) {
 		a.Answer += ", " + caveat
 	}
 	a.Answer += "."
+	if n := all[0].Unfinished; n > 0 {
+		a.Look = true
+		a.Answer += fmt.Sprintf(" In %d of them no new leader was elected, so the time is a lower bound.", n)
+	}
 	a.From, a.To = elapsed.MostFrom-time.Second/2, elapsed.MostFrom+elapsed.Most+time.Second/2
 	return a, true
 }
@@ -302,38 +327,38 @@ func listed(counts map[string]int) string {
 	return strings.Join(words, ", ")
 }
 
-// recovery reports the time from a heal to the first successful call.
+// recovery reports the time from a heal until every member served again.
 func (v observed) recovery() (answer, bool) {
 	heals := 0
 	for _, f := range v.faults {
-		if f.Healed != history.Never {
+		if f.Confirmed && f.Healed != history.Never {
 			heals++
 		}
 	}
 	s := v.served.AfterHeal
-	a := answer{Question: "How soon does the cluster serve after a heal?", Look: s.N < heals}
-	if s.N == 0 {
-		a.Answer = fmt.Sprintf("No call succeeded after any of the %s.", prose.Count(heals, "heal"))
-		return a, heals > 0 && v.served.Longest > 0
+	a := answer{Question: "How soon does every member serve after a heal?", Look: s.N < heals}
+	if s.N > 0 {
+		a.From, a.To = s.MostFrom-time.Second/2, s.MostFrom+s.Most+time.Second/2
+		a.Answer = fmt.Sprintf("After %s, within %s (median), %s at most. ",
+			prose.Count(s.N, "heal"), milli(s.Median), milli(s.Most))
 	}
-	a.From, a.To = s.MostFrom-time.Second/2, s.MostFrom+s.Most+time.Second/2
-	a.Answer = fmt.Sprintf("After %s the first call succeeded within %s (median), %s at most.",
-		prose.Count(s.N, "heal"), milli(s.Median), milli(s.Most))
 	if a.Look {
-		a.Answer += fmt.Sprintf(" After %s none did.", prose.Count(heals-s.N, "heal"))
+		a.Answer += fmt.Sprintf("After %s, the load ended first.", prose.Count(heals-s.N, "heal"))
 	}
-	return a, true
+	a.Answer = strings.TrimSpace(a.Answer)
+	return a, heals > 0
 }
 
-// longestOutage reports the longest period without a successful call.
-func longestOutage(a liveness.Availability) *answer {
-	text := fmt.Sprintf("%s, starting at %s.", milli(a.Longest), view.At(a.From))
-	if s := a.AfterFault; s.N > 0 {
+// longestOutage reports the longest period without a successful write.
+func (v observed) longestOutage() (answer, bool) {
+	o := v.served.Outage
+	text := fmt.Sprintf("%s, starting at %s.", view.Capital(o.Duration()), view.At(o.From))
+	if s := v.served.AfterFault; s.N > 0 {
 		text += fmt.Sprintf(
-			" Over %s, maintenance included, the next success came %s (median) after the fault began, %s at most.",
+			" Over %s, maintenance included, the next write succeeded %s (median) after the fault began, %s at most.",
 			prose.Count(s.N, "fault"), milli(s.Median), milli(s.Most))
 	}
-	return &answer{Question: "How long was the longest outage?", Answer: text, From: a.From, To: a.From + a.Longest}
+	return answer{Question: "How long was the longest outage?", Answer: text, From: o.From, To: o.To()}, o.Length > 0
 }
 
 // survival reports whether acknowledged writes survived, according to the checkers that find lost ones.

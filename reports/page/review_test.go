@@ -38,7 +38,7 @@ func TestReview(t *testing.T) {
 	require.NoError(t, b.History.Notes().Err())
 	var text []string
 	looks := 0
-	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{FindsLostWrites: true, Verdict: checking.Valid}}) {
+	for _, a := range review(&b.History, test, liveness.Measure(&b.History), []checking.Result{{FindsLostWrites: true, Verdict: checking.Valid}}) {
 		text = append(text, a.Question+" "+a.Answer)
 		if a.Look {
 			looks++
@@ -52,7 +52,7 @@ func TestReview(t *testing.T) {
 	require.Contains(t, all, "; all during faults or transfers.")
 	require.Contains(t, all, "1 failover took 20ms (median)")
 	require.Contains(t, all, "Nodes were cut off from a majority 1 time; 1 call to them succeeded in that time: 1 read.")
-	require.Contains(t, all, "After 1 heal the first call succeeded within 20ms")
+	require.Contains(t, all, "After 1 heal, within 0s")
 	require.Contains(t, all, "2 writes acknowledged. 1 read at the end, from 1 of 4 nodes. All reads are consistent with the writes.")
 	require.Equal(t, 3, looks, "an even number of nodes, no room for a broadcast, and the minority that answered:\n%s", all)
 }
@@ -67,7 +67,7 @@ func reviewed(t *testing.T, nodes int, run func(b *reportstest.Builder)) map[str
 	run(b)
 	require.NoError(t, b.History.Notes().Err())
 	answers := make(map[string]answer)
-	for _, a := range review(&b.History, test, availabilityOf(t, &b.History), []checking.Result{{FindsLostWrites: true, Verdict: checking.Valid}}) {
+	for _, a := range review(&b.History, test, liveness.Measure(&b.History), []checking.Result{{FindsLostWrites: true, Verdict: checking.Valid}}) {
 		answers[a.Question] = a
 	}
 	return answers
@@ -105,7 +105,7 @@ func TestReviewClaimsNothingUnseen(t *testing.T) {
 		b.Note(history.Observer, history.FClaim, "n1", history.Claim{Term: 2, Source: "log"})
 		served(b)
 	})
-	require.Contains(t, a[askDetection].Answer, "1 fault hit the leader, and no new leader was elected.")
+	require.Contains(t, a[askDetection].Answer, "The leader stopped 1 time, and no new leader was elected.")
 
 	a = reviewed(t, 2, func(b *reportstest.Builder) { // no election without a quorum
 		b.Fault(0, "kill", `{"nodes":["n1"]}`, history.OK, "")
@@ -125,7 +125,7 @@ func TestSurvivalByWorkload(t *testing.T) {
 		if f != "" {
 			b.Op(0, f, "n1", "k", "1", "1", history.OK)
 		}
-		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, liveness.Availability{}, []checking.Result{
+		answers := review(&b.History, history.Test{Nodes: []string{"n1"}}, liveness.Measure(&b.History), []checking.Result{
 			{Checker: "stats", Verdict: checking.Valid}, {FindsLostWrites: checkers.Default()[checker].FactsFor("", "").FindsLostWrites, Verdict: checking.Valid},
 		})
 		last := answers[len(answers)-1]
@@ -139,7 +139,8 @@ func TestSurvivalByWorkload(t *testing.T) {
 }
 
 func TestOneCheckerOfSeveralFindsALostWrite(t *testing.T) {
-	answers := review(&reportstest.NewBuilder(t).History, history.Test{}, liveness.Availability{}, []checking.Result{
+	h := &reportstest.NewBuilder(t).History
+	answers := review(h, history.Test{}, liveness.Measure(h), []checking.Result{
 		{FindsLostWrites: true, Verdict: checking.Valid}, {FindsLostWrites: true, Verdict: checking.Invalid},
 	})
 	require.Contains(t, answers[len(answers)-1].Answer, "Some reads contradict the writes")
@@ -235,13 +236,4 @@ func TestTimesOfLogs(t *testing.T) {
 	require.Zero(t, left)
 	require.Len(t, lines, 1)
 	require.Contains(t, lines[0].Text, "it broke")
-}
-
-// availabilityOf returns the availability that the recovery checker measures in a history.
-func availabilityOf(t *testing.T, h *history.History) liveness.Availability {
-	results, err := checkers.Default().Run(t.Context(), h, []string{"recovery"}, checking.DefaultOptions())
-	require.NoError(t, err)
-	a, err := checking.Decode[liveness.Availability](results[0].Attach[0].Data)
-	require.NoError(t, err)
-	return a
 }

@@ -25,7 +25,7 @@ func TestLocksUnderGoTest(t *testing.T) {
 		Dir: t.TempDir(),
 	})
 	require.NoError(t, err, "the run ends early unless every companion is ready and has reached the cluster")
-	if o.Summary.Reason != checking.TestedTooLittle { // which a busy machine can cause in so short a run
+	if !o.Summary.Reason.TooFewCalls() { // which a busy machine can cause in so short a run
 		require.Equal(t, checking.Valid, o.Verdict, o.Summary.Why)
 	}
 }

@@ -1,32 +1,36 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/sunder-dev/sunder/checkers/coordination"
 	"github.com/sunder-dev/sunder/checkers/liveness"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports"
 )
 
 // measuresFailover reports whether the purpose of the run was to measure failover time.
 func (s Summary) measuresFailover() bool {
 	t, _ := s.History.Test()
-	return strings.HasPrefix(t.Nemesis, "failover")
+	return strings.HasPrefix(t.Nemesis, "failover") || t.Options["profile"] == "failover"
 }
 
 // failover reports the failover time and the time without writes for each kind of fault, with the size of each sample.
 // A verbose summary has the totals too.
 func (s Summary) failover() []Row {
-	all, notes := liveness.Failovers(s.History), s.History.Notes()
+	service, notes := liveness.Measure(s.History), s.History.Notes()
+	all := service.Failovers()
 	if len(all) == 0 {
 		return nil
 	}
-	samples := liveness.FailoverSamples(s.History)
-	if kinds := len(all) - 1; kinds == 1 || kinds > 1 && !s.Verbose { // the total of one kind would repeat it
+	samples := service.FailoverSamples()
+	onlyInTotal := slices.ContainsFunc(samples, func(s liveness.FailoverSample) bool { return s.Fault == "" })
+	kinds := len(all) - 1
+	if needless := kinds == 1 || kinds > 1 && !s.Verbose; needless && !onlyInTotal { // one kind's total would repeat it
 		all = all[1:]
 	}
 	caveat := liveness.TimingCaveat(*notes.Test)
@@ -41,6 +45,9 @@ func (s Summary) failover() []Row {
 		}
 		if f.NewLeader.N > f.Unfinished {
 			failover = append(failover, Row{"failover", kind + s.failoverTimes(f, samples) + caveat})
+		} else if f.Unfinished > 0 {
+			failover = append(failover, Row{"failover", fmt.Sprintf("%sno new leader after up to %s (%d unfinished in %s)%s",
+				kind, rounded(f.NewLeader.Most), f.Unfinished, s.faults(f, f.Faults), caveat)})
 		} else if f.Handovers > 0 {
 			failover = append(failover, Row{"failover", kind + "none; " + prose.Count(f.Handovers, "graceful handover")})
 		}
@@ -53,7 +60,29 @@ func (s Summary) failover() []Row {
 	if failover == nil {
 		failover = []Row{{"failover", "not measured: " + whyNoFailover(notes)}}
 	}
-	return append(failover, downtime...)
+	return slices.Concat(failover, downtime, s.split(service))
+}
+
+// split describes the sides of one partition: among the most even ones, that after which the members took longest to
+// serve again. The report has them all.
+func (s Summary) split(service *liveness.Service) []Row {
+	all := reports.Partitions(s.History, service)
+	if len(all) == 0 {
+		return nil
+	}
+	p := slices.MaxFunc(all, func(a, b reports.Partition) int {
+		return cmp.Or(cmp.Compare(len(a.Sides[0].Nodes), len(b.Sides[0].Nodes)), cmp.Compare(a.Recovery, b.Recovery))
+	})
+	text := fmt.Sprintf("%s at %s, for %s", p.Fault, prose.Seconds(p.From), rounded(p.To-p.From))
+	if len(all) > 1 {
+		text += fmt.Sprintf("; the report has all %d partitions", len(all))
+	}
+	rows := []Row{{"split", OneLine(text)}}
+	for _, side := range p.Sides {
+		facts := []string{side.Leader, side.Writes, side.ServedAgain, side.Voters}
+		rows = append(rows, Row{"split", OneLine(strings.Join(side.Nodes, " ") + ": " + strings.Join(facts, "; "))})
+	}
+	return rows
 }
 
 // faults returns the size of a sample of faults. That of all families may have more maintenance than failures.
@@ -92,14 +121,12 @@ func (s Summary) failoverTimes(f liveness.Failover, samples []liveness.FailoverS
 // whyNoFailover says why a run has no failover time. A target may elect leaders that sunder cannot see.
 func whyNoFailover(notes *history.Notes) string {
 	switch {
-	case notes.Test.ExternalFaults:
-		return "the times of external faults are not known"
 	case len(notes.Claims) == 0:
 		return "sunder cannot see this target's elections, because no member reported one"
-	case len(coordination.Elections(notes)) > 0:
-		return "leaders changed, but not because a fault removed the leader; use sunder failover"
+	case notes.Test.ExternalFaults:
+		return "no leader stopped serving"
 	}
-	return "no fault led to a new leader; use sunder failover"
+	return "no leader stopped serving; use sunder failover"
 }
 
 func spread(s liveness.Distribution) string {

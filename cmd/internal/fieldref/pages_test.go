@@ -84,6 +84,8 @@ change.`, []section{
 		{"### Failover", "liveness.Failover", fields},
 		{"### Failover sample", "liveness.FailoverSample", fields},
 		{"### Availability", "liveness.Availability", fields},
+		{"### Member availability", "liveness.MemberAvailability", fields},
+		{"### Outage", "liveness.Outage", fields},
 		{"### Distribution", "liveness.Distribution", fields},
 		{"## test.json", "history.Test", onlyFields(`version started target nodes server_version race_detector clients
 			checkers command settings warnings unchecked options build`)},

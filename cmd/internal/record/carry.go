@@ -61,7 +61,7 @@ func (e End) mustBeReported(role Role) bool {
 // harmless reports whether the reason for an unknown verdict casts no doubt on the server. A repeat may end at
 // another finding.
 func (e End) harmless(role Role) bool {
-	tooLittle := e.Reason == "" || e.Reason == checking.TestedTooLittle || e.Reason == checking.BugMissed
+	tooLittle := e.Reason == "" || e.Reason.TooFewCalls() || e.Reason == checking.BugMissed
 	return tooLittle || role == Repeat && e.Reason == checking.StoppedAtFinding
 }
 

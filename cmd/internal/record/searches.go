@@ -120,9 +120,9 @@ func (s *searches) addShard(jobs shard) (runs reports.Outcome, isSearch bool) {
 		}
 	}
 
-	forgiven := !TooManyUnknown(tally.Reasons[checking.TestedTooLittle], tally.Runs())
+	forgiven := !TooManyUnknown(tally.Reasons[checking.TestedTooLittle]+tally.Reasons[checking.Outage], tally.Runs())
 	for _, o := range s.inconclusive[first:] {
-		if o.Reason != checking.TestedTooLittle || !forgiven {
+		if !o.Reason.TooFewCalls() || !forgiven {
 			s.counted = append(s.counted, o)
 		}
 	}

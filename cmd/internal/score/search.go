@@ -95,7 +95,7 @@ func isForgivable(run *reports.Summary) bool {
 		return false
 	}
 	onlyShortened := run.Counted().Verdict == checking.Valid && run.Shortened != ""
-	return onlyShortened || run.Reason == checking.TestedTooLittle
+	return onlyShortened || run.Reason.TooFewCalls()
 }
 
 func (r scoreRunner) searchCommand(c TestCase) string {
