@@ -37,13 +37,17 @@ func (r Run) outageLines(t history.Test) []Line {
 	return lines
 }
 
-// readsServed returns the end of a sentence about an outage in which reads went on.
+// readsServed returns the end of a sentence about an outage in which more than a few stray reads succeeded.
 func readsServed(o liveness.Outage) string {
-	if o.Reads == 0 {
+	const perSecond = 10
+	if o.Reads == 0 || float64(o.Reads) < perSecond*o.Length.Seconds() {
 		return ""
 	}
-	return " (" + prose.Count(o.Reads, "read") + " succeeded)"
+	return " (reads went on)"
 }
+
+// fewElections is the number up to which a reader may follow each election of a run. The answer on leaders counts more.
+const fewElections = 5
 
 // leadershipIn says whether the leader survived the longest outage, and the whole load.
 func leadershipIn(a liveness.Availability, first string) string {
@@ -56,7 +60,7 @@ func leadershipIn(a liveness.Availability, first string) string {
 		return first + " stayed the leader throughout"
 	case inOutage == "":
 		return elections
-	case a.Elections == 0, a.Elections == 1 && a.Outage.Successor != "":
+	case a.Elections == 0, a.Elections > fewElections, a.Elections == 1 && a.Outage.Successor != "":
 		return inOutage
 	}
 	return inOutage + " (" + elections + ")"
