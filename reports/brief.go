@@ -137,20 +137,27 @@ func (r Run) wrote() bool {
 	return false
 }
 
-func briefSettings(t history.Test) string {
-	var text string
+const testSettings = "the target's test settings, not yours"
+
+// whoseSettings says where the servers' settings came from.
+func whoseSettings(t history.Test) string {
 	fromFile := slices.ContainsFunc(t.Settings, func(s history.Setting) bool { return s.Source == history.FromFile })
 	switch file := t.Options["server-config"]; {
 	case t.Attached:
-		text = "those of the running cluster"
+		return "those of the running cluster"
 	case file != "" || fromFile:
-		text = "yours, from " + cmp.Or(file, "a file") + ", adapted to the test cluster"
+		return "yours, from " + cmp.Or(file, "a file") + ", adapted to the test cluster"
 	case slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(strings.TrimSuffix(t.Options["target"], "+race"))):
-		text = "those of the target file " + filepath.Base(t.Options["target"])
-	default:
-		text = "the target's test settings, not yours"
+		return "those of the target file " + filepath.Base(t.Options["target"])
 	}
-	if slices.Contains(t.Randomized, "target-flag") {
+	return testSettings
+}
+
+func randomizedFlags(t history.Test) bool { return slices.Contains(t.Randomized, "target-flag") }
+
+func briefSettings(t history.Test) string {
+	text := whoseSettings(t)
+	if randomizedFlags(t) {
 		text += "; randomized flags"
 	} else if t.Options["target-flag"] != "" {
 		text += "; changed by --target-flag"

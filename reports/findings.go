@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 // FindingState says what is known of a finding over the nights.
@@ -25,8 +26,8 @@ const (
 	StateObsolete FindingState = "obsolete"
 )
 
-// SuiteFinding is all unexpected violations of one target that have one signature. Findings of one checker that were
-// seen together form a row, and share its state. Each has its own hits.
+// SuiteFinding is all unexpected violations of one target that have one signature. Findings that may have one
+// cause form a row, and share its state. Each has its own hits.
 type SuiteFinding struct {
 	Signature string `json:"signature"` // the kind of violation
 	Target    string `json:"target"`    // the target's name, without a version
@@ -39,11 +40,20 @@ type SuiteFinding struct {
 	// With is the signature of the first finding of its row, if that is another one. They may have one cause.
 	With string `json:"with,omitempty"`
 	// Others has, in the first finding of a row, the other signatures, separated by spaces.
-	Others   string   `json:"others,omitempty"`
+	Others string `json:"others,omitempty"`
+	// Title names its row in words, and Cause is the most likely cause of that row.
+	Title string `json:"title"`
+	Cause Cause  `json:"cause,omitzero"`
+	// Change says whether the server or its settings had changed when the row first showed, or returned. It needs a
+	// memory with an earlier night.
+	Change string `json:"change,omitempty"`
+	// Report is the directory of the row's clearest run, relative to this file: the one with the strongest evidence of
+	// a cause, and then the fewest faults.
+	Report   string   `json:"report,omitempty"`
 	Sentence string   `json:"sentence"`            // what happened in one run
 	First    Sighting `json:"first"`               // the first run that had it
 	Last     Sighting `json:"last"`                // the latest one
-	KnownBug string   `json:"known_bug,omitempty"` // a sentence on the first known bug that it may be
+	KnownBug string   `json:"known_bug,omitempty"` // a sentence on the first known bug that it or its row may be
 	// Hits counts the runs that had it, out of Runs. They include repeats, and begin again if it returns.
 	Hits int `json:"hits"`
 	Runs int `json:"runs"`
@@ -93,6 +103,44 @@ func (f SuiteFinding) Open() bool {
 	return !slices.Contains([]FindingState{StateAccepted, StateClosed, StateNotSeen, StateFixed, StateObsolete}, f.State)
 }
 
+// RowTitle names a row in words, after the first of its signatures.
+func RowTitle(target string, signatures []string) string {
+	title, _ := story.Title(signatures[0])
+	title += " in " + target
+	if others := len(signatures) - 1; others > 0 {
+		title += ", and " + prose.Count(others, "more symptom")
+	}
+	return title
+}
+
+// Status returns "open", "accepted" or "gone", which is all that a reader needs of the state. Progress has the rest.
+func (f SuiteFinding) Status() string {
+	switch {
+	case f.Open():
+		return "open"
+	case f.State == StateAccepted, f.State == StateNotSeen && f.Accepted != "":
+		return "accepted"
+	}
+	return "gone"
+}
+
+// Explanation returns the sentences with which every output begins the row of a first finding: its most likely cause,
+// what happened, and what had changed.
+func (f SuiteFinding) Explanation() (sentences []string) {
+	for _, text := range []string{f.Cause.Text, prose.Capital(f.Sentence), f.KnownBug, f.Change} {
+		isRepeated := strings.Contains(strings.ToLower(strings.Join(sentences, " ")), strings.ToLower(text))
+		if !isRepeated {
+			sentences = append(sentences, text)
+		}
+	}
+	return sentences
+}
+
+// Signatures returns those of the row of a first finding.
+func (f SuiteFinding) Signatures() []string {
+	return append([]string{f.Signature}, strings.Fields(f.Others)...)
+}
+
 // Progress says how often a finding has shown or else how far it is from being closed, and in which versions.
 func (f SuiteFinding) Progress() string {
 	text := f.stateText()
@@ -136,12 +184,4 @@ func (f SuiteFinding) stateText() string {
 		return fmt.Sprintf("%s, about %s to go", absent, prose.Count(f.NightsLeft, "night"))
 	}
 	return absent
-}
-
-// Title names the row of which the finding is the first.
-func (f SuiteFinding) Title() string {
-	if others := len(strings.Fields(f.Others)); others > 0 {
-		return fmt.Sprintf("%s (and %s) in %s", f.Signature, prose.Count(others, "more signature"), f.Target)
-	}
-	return f.Signature + " in " + f.Target
 }

@@ -118,6 +118,9 @@ func addFindings(results []checking.Result, dir string) {
 
 // migrate renames the test cases of a suite.
 func (s *Suite) migrate() {
+	for i, f := range s.Findings {
+		s.Findings[i].Title = cmp.Or(f.Title, RowTitle(f.Target, f.Signatures()))
+	}
 	if s.Version == SuiteVersion {
 		return
 	}

@@ -38,6 +38,9 @@ type Totals struct {
 	PowerFailures int `json:"power_failures,omitempty"`
 	// OtherFaults counts the remaining confirmed faults by their family, without maintenance.
 	OtherFaults map[string]int `json:"other_faults,omitempty"`
+	// Settings counts the runs by whose settings they had, and Hazards by their dangerous settings.
+	Settings map[string]int `json:"settings,omitempty"`
+	Hazards  map[string]int `json:"hazards,omitempty"`
 	// Starved counts the runs that were short of CPU time.
 	Starved int `json:"starved,omitempty"`
 	// Gaps counts the runs by what they did not test.
@@ -90,11 +93,24 @@ func (r Run) totals(s Summary) *Totals {
 		t.Terms = 0
 	}
 
+	t.Settings = oneEach([]string{whoseSettings(test)})
+	t.Hazards = oneEach(chosenHazards(test))
 	t.addFaults(r.History.Notes().Faults)
 	t.Gaps = oneEach(slices.Concat(r.History.Notes().Omissions(), r.gapsOfChecks(), t.unchecked()))
 	t.OmittedFaults = oneEach(r.omittedFaults())
 	t.OmittedWorkloads = oneEach(test.OmittedWorkloads)
 	return t
+}
+
+// chosenHazards describes the dangerous settings of a run. Among sunder's own test settings, those that only cause
+// outages are there on purpose.
+func chosenHazards(t history.Test) (all []string) {
+	for _, h := range t.Hazards {
+		if !h.OnlyOutages || whoseSettings(t) != testSettings || t.Options["target-flag"] != "" && !randomizedFlags(t) {
+			all = append(all, h.String())
+		}
+	}
+	return all
 }
 
 func oneEach(names []string) map[string]int {

@@ -245,20 +245,29 @@ func (a app) raceArgsOf(args []string) ([]string, error) {
 	return a.raceArgs(f.spec.Target, p.Source != nil)
 }
 
-// buildOf returns a fingerprint of a run's server and its settings. facts are those of [app.tested].
+// buildOf returns a fingerprint of a run's server and its settings, and the parts of it that sunder can see. facts are
+// those of [app.tested].
 //
-// It is empty unless sunder builds that server, from a release or a working tree. A target file, a program or an image
-// can start code that sunder does not see, so it may be fixed although it looks the same.
-func (a app) buildOf(args []string, facts map[string]string) string {
+// The fingerprint is empty unless sunder builds that server, from a release or a working tree. A target file, a program
+// or an image can start code that sunder does not see, so it may be fixed although it looks the same.
+func (a app) buildOf(args []string, facts map[string]string) (build string, inputs record.Identity) {
 	test, _ := a.describe(args) // without a plan, it has no version either
 	about, options := test.About, test.About.Options
+	inputs = record.Identity{}
+	maps.Copy(inputs, facts)
+	for flag, value := range about.Variant {
+		if !runflag.Has(flag, runflag.Path) { // the facts have the files
+			inputs["--"+flag+" "+value] = ""
+		}
+	}
+
 	isBuilt := strings.Contains(about.Target, "@") || options["source"] != ""
 	isSupplied := a.targets().IsFile(options["target"]) || options["program"]+options["image"]+options["attach"] != ""
 	if !isBuilt || isSupplied {
-		return ""
+		return "", inputs
 	}
 	content := slices.Sorted(maps.Values(facts)) // the keys depend on how the flags name it
-	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", about.Target, about.Variant, content)))
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", about.Target, about.Variant, content))), inputs
 }
 
 // longest returns the time after which a run is stopped.

@@ -177,8 +177,10 @@ func printOutcomes(w io.Writer, dir string, s reports.Suite) {
 	}
 	for _, f := range s.Findings {
 		if f.With == "" {
-			line := strings.TrimSpace(fmt.Sprintf("%s: %s: %s. %s", f.State, f.Title(), f.Progress(), f.KnownBug))
-			fmt.Fprintln(w, console.OneLine(strings.TrimSpace(line+" "+f.Unchecked)))
+			fmt.Fprintf(w, "%s: %s\n", f.Status(), console.OneLine(f.Title))
+			for _, line := range view.RowLines(f) {
+				fmt.Fprintf(w, "    %s\n", console.OneLine(line))
+			}
 		}
 	}
 	if violated := view.Violated(s); violated != "" {

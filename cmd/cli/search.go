@@ -175,7 +175,7 @@ func (f *searchFlags) identify(ctx context.Context, s *search.Search, say io.Wri
 	if err != nil {
 		return nil, err
 	}
-	s.Build = f.buildOf(slices.Concat(s.Args, s.Pin), id)
+	s.Build, s.Inputs = f.buildOf(slices.Concat(s.Args, s.Pin), id)
 	id["flags"] = strings.Join(slices.DeleteFunc(portable(s.Args), func(arg string) bool {
 		flag, _, _ := strings.Cut(arg, "=")
 		return slices.Contains(notIdentifying, flag)

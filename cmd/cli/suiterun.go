@@ -45,16 +45,15 @@ func (f *suiteFlags) plan(cmd *cobra.Command, s *suite.Suite, all []suite.TestCa
 	if all, err = whole.choose(all); err != nil {
 		return p, err
 	}
-	p.Tested, p.Builds = f.identify(cmd, all)
+	f.identify(cmd, all, &p)
 	return p, cmd.Context().Err()
 }
 
-// identify returns the identity of a suite with these test cases, and its [record.Plan].Builds.
-func (f *suiteFlags) identify(
-	cmd *cobra.Command, cases []suite.TestCase,
-) (id record.Identity, builds map[string]string) {
-	id = record.Identity{}
-	builds = map[string]string{}
+// identify sets the identity of a suite with these test cases, and the builds and inputs of their classes.
+func (f *suiteFlags) identify(cmd *cobra.Command, cases []suite.TestCase, p *record.Plan) {
+	p.Tested = record.Identity{}
+	p.Builds = map[string]string{}
+	p.Inputs = map[string]record.Identity{}
 	plan := sha256.New()
 	byInputs := map[string]string{}
 	for _, c := range cases {
@@ -63,20 +62,20 @@ func (f *suiteFlags) identify(
 		fmt.Fprintf(plan, "%q %q\n", portable(hashed.Args()), c.Expect)
 
 		inputs := fmt.Sprint(c.Target, c.Flags)
-		if build, seen := byInputs[inputs]; seen {
-			builds[c.Class()] = build
+		if class, seen := byInputs[inputs]; seen {
+			p.Builds[c.Class()] = p.Builds[class]
+			p.Inputs[c.Class()] = p.Inputs[class]
 			continue
 		}
 		facts, err := f.tested(cmd.Context(), c.Args(), f.progress(cmd))
 		if err != nil { // its runs will report the error, and the others can still be made
 			facts = map[string]string{"target " + c.Target: "unreadable"}
 		}
-		maps.Copy(id, facts)
-		byInputs[inputs] = f.buildOf(c.Args(), facts)
-		builds[c.Class()] = byInputs[inputs]
+		maps.Copy(p.Tested, facts)
+		byInputs[inputs] = c.Class()
+		p.Builds[c.Class()], p.Inputs[c.Class()] = f.buildOf(c.Args(), facts)
 	}
-	id["test cases, seeds and flags"] = fmt.Sprintf("%.8x", plan.Sum(nil))
-	return id, builds
+	p.Tested["test cases, seeds and flags"] = fmt.Sprintf("%.8x", plan.Sum(nil))
 }
 
 // execute runs a suite, or the rest of it, and returns the error for its exit code.

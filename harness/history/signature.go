@@ -50,19 +50,33 @@ func (n Signatures) FormerlyListed(listed func(signature string) bool) bool {
 	return len(n.Former) > 0 && !slices.ContainsFunc(n.Former, func(former string) bool { return !listed(former) })
 }
 
-// SignatureGroup returns what related signatures share. One bug can give a checker several anomalies, so that is the
+// signatureGroup returns what related signatures share. One bug can give a checker several anomalies, so that is the
 // checker. But crashes in different places are different bugs, so each is a group of its own.
-func SignatureGroup(signature string) string {
-	checker, rest, _ := strings.Cut(signature, "/")
-	anomaly, _, _ := strings.Cut(rest, "/")
-	if anomaly == "panic" || anomaly == "no-restart" {
+func signatureGroup(signature string) string {
+	if crashKind(signature) != "" {
 		return signature
 	}
+	checker, _, _ := strings.Cut(signature, "/")
 	return checker
+}
+
+// crashKind returns the anomaly of a signature that names the place of a crash, or else "".
+func crashKind(signature string) string {
+	_, rest, _ := strings.Cut(signature, "/")
+	if anomaly, _, _ := strings.Cut(rest, "/"); anomaly == "panic" || anomaly == "no-restart" {
+		return anomaly
+	}
+	return ""
+}
+
+// DifferentCrashes reports whether two signatures are crashes in different places. A panic and a failure to restart may
+// be one crash, although they are named differently.
+func DifferentCrashes(a, b string) bool {
+	return crashKind(a) != "" && crashKind(a) == crashKind(b) && a != b
 }
 
 // RelatedSignatures reports whether a violation may have the same cause as a finding, which may leave out the place of
 // a crash.
 func RelatedSignatures(finding, signature string) bool {
-	return SignatureGroup(finding) == SignatureGroup(signature) || IsVariant(signature, finding)
+	return signatureGroup(finding) == signatureGroup(signature) || IsVariant(signature, finding)
 }

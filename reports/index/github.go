@@ -43,8 +43,8 @@ func Markdown(s reports.Suite) string {
 		s.Count(reports.NotRun),
 		s.Elapsed.Round(time.Second),
 	)
-	writeTotals(&b, s)
 	writeFindings(&b, s)
+	writeTotals(&b, s)
 	const maxWarnings = 20
 	left := max(0, len(s.Warnings)-maxWarnings)
 	for _, warning := range s.Warnings[:len(s.Warnings)-left] {
@@ -95,8 +95,9 @@ func Markdown(s reports.Suite) string {
 // writeTotals writes what the runs have shown, and folds the known bugs.
 func writeTotals(b *strings.Builder, s reports.Suite) {
 	b.WriteString("\n")
+	start := b.Len()
 	for _, line := range view.Totals(s) {
-		if b.Len() > maxMarkdown/8 {
+		if b.Len()-start > maxMarkdown/8 {
 			b.WriteString("- The page has the rest.\n")
 			break
 		}
@@ -112,24 +113,21 @@ func writeTotals(b *strings.Builder, s reports.Suite) {
 	b.WriteString("\n</details>\n")
 }
 
-// writeFindings writes the table of findings, and the lines that settle them.
+// writeFindings writes the rows of findings, and the lines that settle them.
 func writeFindings(b *strings.Builder, s reports.Suite) {
-	const most = 50
 	rows := slices.DeleteFunc(slices.Clone(s.Findings), func(f reports.SuiteFinding) bool { return f.With != "" })
-	if len(rows) > 0 {
-		b.WriteString("\n| state | finding | progress | |\n| --- | --- | --- | --- |\n")
-	}
-	for _, f := range rows[:min(len(rows), most)] {
-		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", markdown(string(f.State)), markdown(f.Title()),
-			markdown(f.Progress()), markdown(strings.Join([]string{f.Sentence, f.KnownBug, f.Accepted, f.Unchecked}, " ")))
-	}
-	if len(rows) > most {
-		fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(rows)-most)
-	}
-	for _, f := range rows[:min(len(rows), most)] {
+	for i, f := range rows {
+		if b.Len() > maxMarkdown/4 {
+			fmt.Fprintf(b, "\n%d more findings are in the artifacts.\n", len(rows)-i)
+			return
+		}
+		fmt.Fprintf(b, "\n**%s: %s**\n\n", view.Capital(f.Status()), markdown(f.Title))
+		for _, line := range view.RowLines(f) {
+			fmt.Fprintf(b, "> %s\n>\n", markdown(line))
+		}
 		if f.Open() && f.Entries != "" && b.Len()+len(f.Entries) < maxMarkdown/4 {
-			fmt.Fprintf(b, "\nTo accept or settle %s, add one of these lines to your file of findings:\n\n```yaml\n%s\n```\n",
-				markdown(f.Title()), strings.ReplaceAll(f.Entries, "```", "` ` `"))
+			fmt.Fprintf(b, "\n<details><summary>To accept or settle it, add one of these lines to your file of findings"+
+				"</summary>\n\n```yaml\n%s\n```\n\n</details>\n", strings.ReplaceAll(f.Entries, "```", "` ` `"))
 		}
 	}
 }

@@ -270,6 +270,7 @@ func unlink(dir string, s *reports.Suite) {
 	for i, f := range s.Findings {
 		s.Findings[i].Dir = linked(f.Dir)
 		s.Findings[i].Reproducer = linked(f.Reproducer)
+		s.Findings[i].Report = linked(f.Report)
 	}
 }
 

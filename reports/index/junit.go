@@ -85,6 +85,10 @@ func JUnit(w io.Writer, s reports.Suite) error {
 		if o.Signatures != "" {
 			labels := printable(labelsOf(s, o))
 			message.Message = labels + ": " + message.Message
+			for _, f := range slices.Backward(rowsOf(s, o)) {
+				message.Text = printable(rowText(f)) + "\n" + message.Text
+				message.Message = printable(strings.TrimSpace(f.Title+". "+f.Cause.Text)) + " " + message.Message
+			}
 			c.Out = "invalid: " + labels + "\n" + c.Out
 		}
 		if o.Tolerated != "" {
@@ -144,18 +148,35 @@ func junitNames(outcomes []reports.Outcome) (names []string) {
 	return names
 }
 
-// findingLines lists the findings of a suite, also those that no test case has shown tonight, and its known bugs.
+// findingLines lists the settings of a suite, its findings, also those that no test case has shown tonight, and its
+// known bugs.
 func findingLines(s reports.Suite) string {
 	var b strings.Builder
+	for _, line := range view.Settings(s) {
+		fmt.Fprintf(&b, "%s: %s\n", line.Label, line.Text)
+	}
 	for _, f := range s.Findings {
 		if f.With == "" {
-			fmt.Fprintf(&b, "%s: %s: %s\n", f.State, f.Title(), f.Progress())
+			b.WriteString(rowText(f))
 		}
 	}
 	for _, caveat := range slices.Sorted(maps.Keys(s.Caveats)) {
 		fmt.Fprintf(&b, "in %s: %s\n", prose.Count(s.Caveats[caveat], "run"), caveat)
 	}
 	return b.String()
+}
+
+func rowText(f reports.SuiteFinding) string {
+	return fmt.Sprintf("%s: %s\n    %s\n", f.Status(), f.Title, strings.Join(view.RowLines(f), "\n    "))
+}
+
+// rowsOf returns the first finding of each row that has a signature of an outcome.
+func rowsOf(s reports.Suite, o reports.Outcome) []reports.SuiteFinding {
+	target, _, _ := strings.Cut(o.Server, "@")
+	shown := func(signature string) bool { return slices.Contains(strings.Fields(o.Signatures), signature) }
+	return slices.DeleteFunc(slices.Clone(s.Findings), func(f reports.SuiteFinding) bool {
+		return f.With != "" || f.Target != target || !slices.ContainsFunc(f.Signatures(), shown)
+	})
 }
 
 // labelsOf returns the signatures of an outcome with their states.

@@ -1,10 +1,15 @@
 package story
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/checkers/serial"
+	"github.com/sunder-dev/sunder/harness/foreign"
+	"github.com/sunder-dev/sunder/harness/prose"
 )
 
 // Class is a kind of violation. It groups the anomalies of different checkers.
@@ -117,6 +122,34 @@ func rank(a checking.Anomaly) int {
 		return i
 	}
 	return len(kinds) - 1
+}
+
+// BreaksProtocol reports whether an anomaly is itself an error in the consensus protocol, and not a symptom of one.
+func BreaksProtocol(a checking.Anomaly) bool {
+	class := kinds[rank(a)].class
+	return class == BrokenRule || class == ForgottenTerm
+}
+
+// Title returns the words for a signature, such as "Broken lease (early expiry)". Its rank is lower if it is worse.
+func Title(signature string) (title string, rank int) {
+	checker, rest, _ := strings.Cut(signature, "/")
+	anomaly, variant, _ := strings.Cut(rest, "/")
+	words := strings.NewReplacer("-", " ", "/", ", ").Replace
+	rank = slices.IndexFunc(kinds, func(k kind) bool { return strings.EqualFold(words(k.anomaly), words(anomaly)) })
+	switch {
+	case rank < 0 && checker == "cycles":
+		rank = slices.IndexFunc(kinds, func(k kind) bool { return k.anomaly == transactional })
+		variant = rest
+	case rank < 0:
+		return prose.Capital(words(cmp.Or(rest, checker))), len(kinds)
+	case kinds[rank].class == Panic || kinds[rank].anomaly == checking.NoRestart:
+		variant, _, _ = strings.Cut(variant, "/") // the frames follow
+	}
+	if variant == "" {
+		return kinds[rank].title, rank
+	}
+	const longestVariant = 50
+	return fmt.Sprintf("%s (%s)", kinds[rank].title, foreign.Clip(words(variant), longestVariant)), rank
 }
 
 func kindOf(a checking.Anomaly) kind {

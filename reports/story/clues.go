@@ -14,8 +14,10 @@ import (
 type clue struct {
 	// period is when the error happened. It replaces the period of the violation as the context of the story.
 	period
-	sentence string // for the headline
-	facts    []Fact
+	kind string
+	// sentence follows lead in the headline, and context where it stands by itself.
+	lead, context, sentence string
+	facts                   []Fact
 }
 
 // clueTo returns the most specific protocol error that can have led to a finding within its period.
@@ -93,7 +95,9 @@ func doubleVote(notes *history.Notes, f checking.Finding, p period) (clue, bool)
 			restarts := restartsOf(notes, v.Node, first.At, v.At)
 			c := clue{
 				from: min(first.At, p.from), to: min(v.At, p.to), nodes: append([]string{v.Node}, p.nodes...),
-				sentence: fmt.Sprintf("%s voted for both.", quoted(v.Node)), facts: append(restarts, first.Fact, fact),
+				kind: "double-vote", facts: append(restarts, first.Fact, fact),
+				context:  fmt.Sprintf("Term %d had two leaders, and ", f.Term),
+				sentence: fmt.Sprintf("%s voted for both.", quoted(v.Node)),
 			}
 			if restarts != nil {
 				c.sentence += " It restarted between the votes."
@@ -123,8 +127,8 @@ func fallenTerm(notes *history.Notes, p period) (clue, bool) {
 		fell := fmt.Sprintf("fell from term %d to term %d", previous.What.Term, s.What.Term)
 		return clue{
 			from: previous.At, to: s.At, nodes: append([]string{s.Node}, p.nodes...),
-			sentence: fmt.Sprintf("Before that, %s %s.", quoted(s.Node), fell),
-			facts:    []Fact{noted(s.Index, s.Node, s.At, fell)},
+			kind: "fallen-term", lead: "Before that, ", sentence: fmt.Sprintf("%s %s.", quoted(s.Node), fell),
+			facts: []Fact{noted(s.Index, s.Node, s.At, fell)},
 		}, true
 	}
 	return clue{}, false
@@ -161,7 +165,8 @@ func winnerBehind(notes *history.Notes, p period) (clue, bool) {
 			quoted(c.Node), c.What.Term, prose.Seconds(c.At), logEnd(log))
 		return clue{
 			from: min(ahead.At, c.At), to: c.At, nodes: []string{c.Node},
-			sentence: fmt.Sprintf("Before that, %s won term %d with a log that %s.", quoted(c.Node), c.What.Term, what),
+			kind: "outdated-winner", lead: "Before that, ",
+			sentence: fmt.Sprintf("%s won term %d with a log that %s.", quoted(c.Node), c.What.Term, what),
 			facts:    []Fact{ahead, election},
 		}, true
 	}

@@ -19,7 +19,7 @@ func Suspects(h *history.History, results []checking.Result) string {
 	if checking.Worst(results) != checking.Unknown {
 		return ""
 	}
-	sentences := hazardSentences(h.Notes(), h.End(), true)
+	sentences := hazardSentences(exposedHazards(h.Notes(), h.End(), true))
 	for _, f := range removalFacts(h.Notes(), 0, h.End()) {
 		sentences = append(sentences, f.Text)
 	}
@@ -33,16 +33,24 @@ func (s *Story) addHazards(notes *history.Notes) {
 	if outage {
 		from = 0
 	}
-	s.Headline = strings.Join(append(hazardSentences(notes, s.At, outage), s.Headline), " ")
+	s.Settings = exposedHazards(notes, s.At, outage)
+	s.Headline = strings.Join(append(hazardSentences(s.Settings), s.Headline), " ")
 	s.Facts = append(s.Facts, removalFacts(notes, from, s.At)...)
 }
 
-// hazardSentences names the dangerous settings that had been exposed by some time.
-func hazardSentences(notes *history.Notes, at time.Duration, outage bool) (sentences []string) {
+func hazardSentences(hazards []history.Hazard) (sentences []string) {
+	const mostOfAReason = 300
+	for _, h := range hazards {
+		sentences = append(sentences, "The servers ran with "+foreign.Printable(h.String(), mostOfAReason)+".")
+	}
+	return sentences
+}
+
+// exposedHazards returns the dangerous settings that had been exposed by some time.
+func exposedHazards(notes *history.Notes, at time.Duration, outage bool) (hazards []history.Hazard) {
 	if notes.Test == nil {
 		return nil
 	}
-	const mostOfAReason = 300
 	lostPower := slices.ContainsFunc(notes.Faults, func(f history.Fault) bool {
 		return f.Began <= at && len(f.Impact.Unsynced) > 0
 	})
@@ -51,10 +59,10 @@ func hazardSentences(notes *history.Notes, at time.Duration, outage bool) (sente
 	for _, h := range notes.Test.Hazards {
 		exposed := (lostPower || !h.NeedsPowerLoss) && (removed || !h.NeedsRemoval) && (changed || !h.NeedsMemberChange)
 		if exposed && (outage || !h.OnlyOutages) {
-			sentences = append(sentences, "The servers ran with "+foreign.Printable(h.String(), mostOfAReason)+".")
+			hazards = append(hazards, h)
 		}
 	}
-	return sentences
+	return hazards
 }
 
 // changedMembers reports whether the run may have added or removed a member by some time. A replacement whose removal

@@ -36,7 +36,7 @@ func TestAHazardOfMemberChangesNeedsOne(t *testing.T) {
 		"confirmed":   {Test: test, Memberships: []history.Observed[history.Members]{{At: 2 * time.Second}}},
 		"unconfirmed": {Test: test, Faults: []history.Fault{erased}},
 	} {
-		require.Empty(t, hazardSentences(notes, time.Second, true), name)
-		require.Len(t, hazardSentences(notes, 3*time.Second, true), 1, name)
+		require.Empty(t, exposedHazards(notes, time.Second, true), name)
+		require.Len(t, exposedHazards(notes, 3*time.Second, true), 1, name)
 	}
 }

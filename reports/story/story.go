@@ -24,6 +24,12 @@ type Story struct {
 	Checker string `json:"checker"`
 	// Headline is one sentence: who did what, when, and what contradicts it.
 	Headline string `json:"headline"`
+	// Settings are the dangerous settings that can have caused it, with which the headline begins.
+	Settings []history.Hazard `json:"settings,omitempty"`
+	// Clue is a sentence about an error in the consensus protocol that preceded it. ClueKind is "double-vote",
+	// "fallen-term" or "outdated-winner".
+	Clue     string `json:"clue,omitempty"`
+	ClueKind string `json:"clue_kind,omitempty"`
 	// Facts are the proof and what preceded it, ordered by time.
 	Facts []Fact `json:"facts"`
 	// Calm is set if no fault was active from a second before From until At, and no earlier one can have had a
@@ -140,7 +146,9 @@ func Of(h *history.History, results []checking.Result) *Story {
 	s.From, s.At = p.from, p.to
 	s.addRestarts(notes, worst.Finding, p)
 	if c, ok := clueTo(notes, worst.Finding, p); ok {
-		s.Headline += " " + c.sentence
+		s.Headline += " " + c.lead + c.sentence
+		s.Clue = c.context + c.sentence
+		s.ClueKind = c.kind
 		s.require(c.facts...)
 		s.From, s.At, p = min(s.From, c.from), c.to, c.period
 	} else {

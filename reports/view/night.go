@@ -13,21 +13,29 @@ import (
 
 // This file has the functions of night.html.tmpl.
 
-// states counts the rows of findings by their state, as in "1 new, 2 ongoing". The findings are sorted by it.
+// states counts the rows of findings by their status, as in "1 open, 2 accepted".
 func states(findings []reports.SuiteFinding) string {
-	var order []reports.FindingState
-	counts := map[reports.FindingState]int{}
+	counts := map[string]int{}
 	for _, row := range rows(findings) {
-		if counts[row.State] == 0 {
-			order = append(order, row.State)
-		}
-		counts[row.State]++
+		counts[row.Status()]++
 	}
 	var words []string
-	for _, state := range order {
-		words = append(words, fmt.Sprintf("%d %s", counts[state], state))
+	for _, status := range []string{"open", "accepted", "gone"} {
+		if counts[status] > 0 {
+			words = append(words, fmt.Sprintf("%d %s", counts[status], status))
+		}
 	}
 	return strings.Join(words, ", ")
+}
+
+// RowLines returns the sentences that follow the title of a row, in any output but a page. f is its first finding.
+func RowLines(f reports.SuiteFinding) []string {
+	r := row{SuiteFinding: f}
+	lines := append(f.Explanation(), strings.TrimSpace(r.Advice()+" "+f.Accepted))
+	if f.Unchecked != "" {
+		lines = append(lines, f.Unchecked)
+	}
+	return append(lines, fmt.Sprintf("%s: %s: %s.", Capital(string(f.State)), prose.List(f.Signatures()), f.Progress()))
 }
 
 // A row is the finding that gives it its title, and those that were seen together with it.
@@ -69,10 +77,8 @@ func (r row) Advice() string {
 			"Fix it, or replace them with a new ticket.", r.Settled)
 	case r.State == reports.StateReturned:
 		return "It had been closed, so no old ticket counts. Look for a regression, and fix it or give it a new ticket."
-	case r.HitsTonight > 0 && r.KnownBug != "":
-		return "Compare it with the known bug. If it is that bug, upgrade or give it a ticket."
 	case r.HitsTonight > 0, r.State == reports.StateNew:
-		return "Fix it, or give it a ticket."
+		return r.adviceOnCause()
 	case r.Blocked != "":
 		return "It did not show last night, but its repeats are blocked. Remove the cause, or say that it is fixed."
 	case r.NeededRepeats == 0:
@@ -82,6 +88,20 @@ func (r row) Advice() string {
 		return "It did not show last night, and will be slow to close. Say that it is fixed, or give it a ticket."
 	}
 	return "It did not show last night. Wait for it to close by itself, or say that it is fixed."
+}
+
+// adviceOnCause says what to do about a finding that has just failed a night.
+func (r row) adviceOnCause() string {
+	switch {
+	case r.Cause.Kind == reports.CauseSetting:
+		return "Change that setting. If you accept its risk, give the finding a ticket."
+	case r.Cause.Kind == reports.CauseThreshold:
+		return "Look at the outage in the report. Then change the servers' timeouts, or the threshold."
+	case r.KnownBug != "" && r.Cause.Kind != reports.CauseClue:
+		return "Compare the report with the known bug. If it is that bug, upgrade or give it a ticket."
+	}
+	return "If you have changed the server, fix or undo that change. Otherwise send the report to its maintainers, and " +
+		"give the finding a ticket."
 }
 
 var webAddress = regexp.MustCompile(`https?://[^\s<>"]*[^\s<>".,;)]`)

@@ -19,7 +19,7 @@ func Totals(s reports.Suite) (lines []reports.Line) {
 	if t == nil {
 		return nil
 	}
-	lines = t.Properties
+	lines = append(Settings(s), t.Properties...)
 	for _, server := range t.Servers {
 		text := fmt.Sprintf("%s: %d of %s linearizable; Porcupine confirmed %s; %s with one leader; %s, %s, %s",
 			server.Server, server.Linearizable.Yes, prose.Count(server.Runs, "run"), prose.Count(server.ConfirmedKeys, "key"),
@@ -30,6 +30,21 @@ func Totals(s reports.Suite) (lines []reports.Line) {
 	lines = append(lines, t.Remarks...)
 	for _, g := range t.Gaps {
 		lines = append(lines, reports.Line{Label: "not tested", Text: fmt.Sprintf("%s (%s)", g.What, g.Where)})
+	}
+	return lines
+}
+
+// Settings says whose settings the runs of a job had, and then names the dangerous ones.
+func Settings(s reports.Suite) (lines []reports.Line) {
+	var whose []string
+	for _, g := range whereCounted(s.Totals, func(t reports.Totals) map[string]int { return t.Settings }) {
+		whose = append(whose, fmt.Sprintf("%s (%s)", g.What, g.Where))
+	}
+	if whose != nil {
+		lines = append(lines, reports.Line{Label: "settings", Text: strings.Join(whose, "; ")})
+	}
+	for _, g := range whereCounted(s.Totals, func(t reports.Totals) map[string]int { return t.Hazards }) {
+		lines = append(lines, reports.Line{Label: "dangerous", Text: fmt.Sprintf("%s (%s)", g.What, g.Where)})
 	}
 	return lines
 }
@@ -217,11 +232,20 @@ func omissionsOf(all []reports.Totals) (gaps []gap) {
 }
 
 // gapsOf lists each gap once, with the runs that had it.
-func gapsOf(all []reports.Totals) (gaps []gap) {
+func gapsOf(all []reports.Totals) []gap {
+	gaps := whereCounted(all, func(t reports.Totals) map[string]int { return t.Gaps })
+	for i, g := range gaps {
+		gaps[i].What = Capital(strings.TrimSuffix(g.What, "."))
+	}
+	return gaps
+}
+
+// whereCounted lists each key of some counts once, with the runs that had it. The most frequent comes first.
+func whereCounted(all []reports.Totals, counts func(reports.Totals) map[string]int) (gaps []gap) {
 	runs := map[string]int{}
 	servers := map[string][]string{}
 	for _, t := range all {
-		for what, n := range t.Gaps {
+		for what, n := range counts(t) {
 			runs[what] += n
 			servers[what] = append(servers[what], t.Server)
 		}
@@ -229,11 +253,11 @@ func gapsOf(all []reports.Totals) (gaps []gap) {
 
 	for _, what := range slices.Sorted(maps.Keys(runs)) {
 		where := prose.Count(runs[what], "run") + " of " + prose.List(servers[what])
-		differs := func(t reports.Totals) bool { return t.Gaps[what] != t.Runs }
+		differs := func(t reports.Totals) bool { return counts(t)[what] != t.Runs }
 		if runs[what] > 1 && !slices.ContainsFunc(all, differs) {
 			where = "all runs"
 		}
-		gaps = append(gaps, gap{Capital(strings.TrimSuffix(what, ".")), where, runs[what]})
+		gaps = append(gaps, gap{what, where, runs[what]})
 	}
 	slices.SortStableFunc(gaps, func(a, b gap) int { return cmp.Compare(b.runs, a.runs) })
 	return gaps

@@ -52,6 +52,7 @@ var functions = template.FuncMap{
 	"capital":  Capital,
 	"states":   states,
 	"rows":     rows,
+	"settings": Settings,
 	"troubles": troubles,
 	"totals":   totalsOf,
 	"window":   Window,

@@ -51,7 +51,8 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 		// It is not narrow: tolerating it would hide every other stale read.
 		Ref:      "consul/regained-leadership",
 		About:    "a server that regains leadership can answer consistent reads from old state",
-		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
+		LastSeen: lastSeen, MinNodes: 2,
+		Signatures: []string{"linear/stale-read", "linear/reverted-value", "linear/conflicting-reads"},
 	},
 	{
 		Ref: "consul/failed-transfer", About: "a new leader whose transfer fails refuses consistent reads for a minute",

@@ -70,8 +70,11 @@ func TestAnIssueFollowsItsRow(t *testing.T) {
 	r := newIssueTracker(t)
 	const entries = "  # It has a ticket:\n  - {signatures: [a], ticket: \"NAME OR URL\"}\n"
 	r.night("")
-	r.night("create 1, edit 1", inNight("a", "new", "changed", true, "entries", entries, "hits_tonight", 1))
-	require.Equal(t, "sunder: a in etcd", r.read("1/title"))
+	r.night("create 1, edit 1", inNight("a", "new", "changed", true, "entries", entries, "hits_tonight", 1,
+		"title", "Lost write in etcd", "cause", jsonObject{"text": "Perhaps a known bug. It is #7."}, "known_bug", "It is #7.",
+		"sentence", "n1 lost it.", "change", "Nothing changed."))
+	require.Equal(t, "sunder: Lost write in etcd [a in etcd]", r.read("1/title"))
+	require.Contains(t, r.read("1/body"), "\n\n    Perhaps a known bug. It is #7.\n    n1 lost it.\n    Nothing changed.\n\n")
 	require.Contains(t, r.read("1/body"), "\n      - {signatures: [a], ticket: \"https://example.invalid/issues/1\"}\n")
 	require.NotContains(t, r.read("1/body"), "/runner")
 	r.night("", inNight("a", "ongoing", "entries", entries, "hits_tonight", 1))
@@ -96,6 +99,13 @@ func TestAnIssueFollowsItsRow(t *testing.T) {
 	require.Contains(t, r.read("1/comment"), "\n    n1 lost a write\n")
 	r.night("comment 1", returned)
 	r.night("comment 1, close 1", inNight("a", "no longer reproduced", "changed", true))
+}
+
+func TestAnIssueOfAnEarlierReleaseIsFound(t *testing.T) {
+	r := newIssueTracker(t)
+	r.night("create 1, edit 1", inNight("a", "new"))
+	require.NoError(t, os.WriteFile(r.path("issues", "1", "title"), []byte("sunder: a in etcd"), 0o644))
+	r.night("comment 1, close 1", inNight("a", "fixed", "changed", true))
 }
 
 // In each case, issue 1 names the signature a, and issue 2 the signature b.
@@ -161,7 +171,7 @@ func TestIssuesQuoteForeignText(t *testing.T) {
 	r.night("create 1, edit 1", found)
 	r.night("comment 1, close 1", inNight("a\n@all", "obsolete", "settled", text))
 
-	require.Equal(t, "sunder: a__all in etcd", r.read("1/title"))
+	require.Equal(t, "sunder: A finding [a__all in etcd]", r.read("1/title"))
 	all := r.read("1/body") + r.read("1/comment")
 	require.Equal(t, 4, strings.Count(all, "\n\n    @all\n    ```\n    # @all\n    @all $(touch ran)"))
 	require.NotRegexp(t, `(?m)^[^ \n].*@all|^@all|\r`, all)

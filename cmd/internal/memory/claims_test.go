@@ -39,7 +39,7 @@ func TestAReturnReplacesAPrunedReproducer(t *testing.T) {
 	n.repeat = &bugA
 	r := n.night(bugA)
 	f := r.Findings[0]
-	require.Contains(t, n.top(), ">Report</a>")
+	require.Contains(t, n.top(), ">Open the report</a>")
 	require.DirExists(t, filepath.Join(n.out, f.Dir))
 	n.repeat = &valid
 	for range 10 {
@@ -142,7 +142,7 @@ func TestATargetThatAnotherJobTestsStaysOpen(t *testing.T) {
 		n.series, n.repeat, n.planErr = "etcd", &valid, repeats.ErrNoTarget
 		n.night(at("etcd"))
 	}
-	require.Contains(t, n.top(), "findings: 1 ongoing")
+	require.Contains(t, n.top(), "state is <b>ongoing</b>")
 }
 
 func TestOtherJobsDoNotShortenTheRepeatsOfAFix(t *testing.T) {

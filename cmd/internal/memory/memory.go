@@ -60,6 +60,8 @@ type state struct {
 	Latest map[string]reports.Suite `json:"latest"`
 	// Rates say how often each job has shown each signature, and so how much of it a ticket covers.
 	Rates []tracking.Rate `json:"rates,omitempty"`
+	// Inputs has the server and the settings of each test case in its last night.
+	Inputs []tracking.Inputs `json:"inputs,omitempty"`
 	// Sizes has the bytes of each stored run or night, by its directory.
 	Sizes map[string]int64 `json:"sizes"`
 	// Aliases has the other names that a job may give a class of test cases. Only a migration adds some.
@@ -233,6 +235,7 @@ func (m *Memory) Recall(dir, night string, classes map[string][]string) record.B
 	b := record.Background{Evidence: relative(dir, filepath.Join(m.path, findingsDir)), Warnings: m.warnings}
 	b.Rows = rowsOf(m.before(night))
 	b.Rates = m.Rates
+	b.Inputs = m.Inputs
 	anyJob := slices.Concat(slices.Collect(maps.Values(classes))...)
 	for _, r := range b.Rows {
 		for i := range r.Sources {
@@ -322,6 +325,9 @@ func (m *Memory) Keep(dir string, r record.Result, complete bool) error {
 	m.addFindings(r.Night, m.relocated(r.Rows))
 	if r.Rates != nil {
 		m.Rates = r.Rates
+	}
+	if r.Inputs != nil {
+		m.Inputs = r.Inputs
 	}
 
 	// The state comes first, because the copies may fill the disk.

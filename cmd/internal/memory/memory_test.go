@@ -54,8 +54,9 @@ type nightly struct {
 	// anyRepeat, if set, replaces both, by the signature of the example. shard makes the night one of two shards.
 	anyRepeat func(signature string) recordtest.Run
 	shard     int
-	// build is that of its test case.
-	build string
+	// build and inputs are those of its test case.
+	build  string
+	inputs record.Identity
 	// beforeWrite is that of the [recordtest.System].
 	beforeWrite func(grows bool) error
 }
@@ -96,6 +97,7 @@ func (n *nightly) resume(runs ...recordtest.Run) record.Result {
 	}
 	plan := record.Plan{Kind: record.Suite, Name: "night", Series: n.series, Started: time.Now(), Tested: record.Identity{"target": "v1"}}
 	plan.Builds = map[string]string{n.class: n.build}
+	plan.Inputs = map[string]record.Identity{n.class: n.inputs}
 	if n.shard > 0 {
 		plan.Shard = n.shard
 		plan.Shards = 2

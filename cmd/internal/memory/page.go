@@ -109,6 +109,9 @@ func (m *Memory) listing(rows tracking.Rows) (listed []reports.SuiteFinding, omi
 		if !m.has(f.Dir, reports.HTMLFile) {
 			listed[i].Dir = ""
 		}
+		if !m.has(f.Report, reports.HTMLFile) {
+			listed[i].Report = listed[i].Dir
+		}
 		if !m.has(f.Reproducer, reproducer.File) {
 			listed[i].Reproducer = ""
 		}

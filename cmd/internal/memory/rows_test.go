@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/index"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 const green = `<header class="valid"`
@@ -53,6 +56,62 @@ func (n *nightly) top() string {
 	return top
 }
 
+var (
+	clue    = &story.Story{Clue: "n2 won term 3 with a log that was behind.", ClueKind: "outdated-winner"}
+	setting = &story.Story{Settings: []history.Hazard{{Setting: "no-fsync", Value: "true", Reason: "it loses writes"}}}
+)
+
+func because(s *story.Story, signatures ...string) recordtest.Run {
+	return recordtest.Run{Signatures: signatures, Story: s}
+}
+
+func identified(r recordtest.Run) recordtest.Run {
+	r.Known = &history.KnownBug{Ref: "raft#1", About: "it forgets", Narrow: true, Signatures: r.Signatures}
+	return r
+}
+
+func TestEveryOutputBeginsARowWithItsCause(t *testing.T) {
+	symptom := shows("linear/stale-read")
+	symptom.Known = &history.KnownBug{Ref: "raft#2", About: "it is stale", Signatures: symptom.Signatures}
+	for want, runs := range map[string][]recordtest.Run{
+		"Most likely a dangerous setting. The servers ran with no-fsync=true: it loses writes.": {because(setting, "set/lost-write")},
+		"Most likely a known bug of the server. This matches raft":                              {identified(shows("set/lost-write"))},
+		"consensus code. n2 won term 3 with a log that was behind.":                             {shows("set/lost-write"), because(clue, "set/lost-write")},
+		"Perhaps a known bug of the server. This has the same symptom as raft":                  {shows("set/lost-write"), shows("set/lost-write", "linear/stale-read"), symptom},
+		"Probably a new bug in the server":                                                      {shows("set/lost-write")},
+	} {
+		n := newNightly(t)
+		result := n.night(runs...)
+		var junit strings.Builder
+		require.NoError(t, index.JUnit(&junit, result.Suite))
+		for _, output := range []string{n.top(), index.Markdown(result.Suite), junit.String()} {
+			require.Regexp(t, "(?s)Lost write in raft.{0,120}"+regexp.QuoteMeta(want), output)
+		}
+		require.Equal(t, result.Outcomes[len(runs)-1].Dir, result.Findings[0].Report, "the run with the evidence")
+	}
+}
+
+func TestARowSaysWhatHasChanged(t *testing.T) {
+	const since = "Since the last night without it "
+	n := newNightly(t)
+	n.build, n.inputs = "v1", record.Identity{"target raft": "1", "server-config a.yaml": "1", "--tls true": ""}
+	require.Empty(t, n.night(bugA).Findings[0].Change, "there is no earlier night")
+
+	change := func(signature string, runs ...recordtest.Run) string {
+		result := n.night(runs...)
+		i := slices.IndexFunc(result.Findings, func(f reports.SuiteFinding) bool { return f.Signature == signature })
+		return result.Findings[i].Change
+	}
+	require.Regexp(t, since+".*, the server and its settings have not changed.$", change("log/b", shows("log/b")))
+
+	n.inputs = record.Identity{"target raft": "1", "server-config a.yaml": "2", "--auth true": ""}
+	n.night(slow) // it shows nothing about the new inputs
+	const changed = since + ".*, --auth true was added, --tls true was removed and server-config a.yaml changed.$"
+	require.Regexp(t, changed, change("log/c", shows("log/c")))
+	require.Regexp(t, changed, change("log/c", shows("log/c")), "later nights keep it")
+	require.Contains(t, n.top(), "server-config a.yaml changed")
+}
+
 func TestWhichSignaturesShareARow(t *testing.T) {
 	const crashA, crashB = "log/panic/a", "log/panic/b"
 	for name, c := range map[string]struct {
@@ -69,7 +128,27 @@ func TestWhichSignaturesShareARow(t *testing.T) {
 			[][]recordtest.Run{{bugA}, {shows("log/b")}}, []string{"new log/b", "ongoing log/a"},
 		},
 		"another checker in the same runs": {
-			[][]recordtest.Run{{shows("log/a", "wire/x")}}, []string{"new log/a", "new wire/x"},
+			[][]recordtest.Run{{shows("log/a", "wire/x")}}, []string{"new log/a wire/x"},
+		},
+		"old rows that a later night links": {
+			[][]recordtest.Run{{bugA, shows("wire/x")}, {shows("wire/x", "log/a")}}, []string{"ongoing log/a wire/x"},
+		},
+		"the worst symptom comes first": {
+			[][]recordtest.Run{{shows("recovery/no-recovery", "set/lost-write")}}, []string{"new set/lost-write recovery/no-recovery"},
+		},
+		"different runs with one clue": {
+			[][]recordtest.Run{{because(clue, "log/a"), because(clue, "wire/x"), shows("log/b")}},
+			[]string{"new log/a wire/x", "new log/b"},
+		},
+		"crashes that one setting explains": {
+			[][]recordtest.Run{{because(setting, crashA), because(setting, crashB)}}, []string{"new " + crashA + " " + crashB},
+		},
+		"a known bug beside a setting": {
+			[][]recordtest.Run{{because(setting, "log/a")}, {identified(because(setting, "log/a", "wire/x"))}},
+			[]string{"new wire/x", "ongoing log/a"},
+		},
+		"a panic and the failure to restart": {
+			[][]recordtest.Run{{shows(crashA, "recovery/no-restart/a")}}, []string{"new " + crashA + " recovery/no-restart/a"},
 		},
 		"crashes in different places": {
 			[][]recordtest.Run{{shows(crashA, crashB)}}, []string{"new " + crashA, "new " + crashB},
@@ -89,7 +168,7 @@ func TestWhichSignaturesShareARow(t *testing.T) {
 			}
 			require.Equal(t, c.want, rows(last))
 			require.Equal(t, len(c.want), strings.Count(n.top(), `<div class="finding">`))
-			require.Equal(t, len(c.want), strings.Count(index.Markdown(last.Suite), " in raft | "))
+			require.Equal(t, len(c.want), strings.Count(index.Markdown(last.Suite), "**Open: "))
 		})
 	}
 }
@@ -106,7 +185,7 @@ func TestARowIsRepeatedAndClosedAsAWhole(t *testing.T) {
 	require.Len(t, n.tries, 5)
 	require.Contains(t, n.page(), green)
 	require.Equal(t, []string{"returned log/c"}, rows(n.night(shows("log/c"))), "the others have not returned")
-	require.Contains(t, n.top(), "findings: 1 returned, 1 no longer reproduced")
+	require.Contains(t, n.top(), "findings: 1 open, 1 gone")
 }
 
 func TestEachFindingOfARowHasItsOwnCount(t *testing.T) {
@@ -117,7 +196,7 @@ func TestEachFindingOfARowHasItsOwnCount(t *testing.T) {
 	require.Equal(t, "failed; ongoing log/b 3/3; ongoing log/a 1/3", morning(result))
 	require.WithinDuration(t, first.At, result.Findings[1].Last.At, 0)
 	require.Contains(t, n.top(), "log/b&lt;/b&gt; happened")
-	require.Regexp(t, "Seen together with .*log/a.*, which 1 run showed, last on ", n.top())
+	require.Regexp(t, "log/a</code>.* showed in 1 run, last on ", n.top())
 }
 
 func TestARepeatAddsNoFailureToThatOfItsSignature(t *testing.T) {
@@ -389,9 +468,9 @@ func TestAFindingOfAnotherDeploymentDoesNotStayNew(t *testing.T) {
 	n.series = "nightly"
 	n.repeat = &valid
 	n.night(valid)
-	require.Contains(t, n.top(), "findings: 1 new", "both may be jobs of one night")
+	require.Contains(t, n.top(), "state is <b>new</b>", "both may be jobs of one night")
 	n.night(valid)
-	require.Contains(t, n.top(), "findings: 1 ongoing")
+	require.Contains(t, n.top(), "state is <b>ongoing</b>")
 	require.Contains(t, n.top(), `<header class="unknown"`)
 }
 

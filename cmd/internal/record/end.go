@@ -301,6 +301,9 @@ func (r Results) describe(signatures []string, tolerated bool) (all []Violation)
 				shownAt = cmp.Or(shownAt, f.At)
 				v.Why = cmp.Or(v.Why, f.Anomaly.Why)
 				v.KnownBug = cmp.Or(v.KnownBug, knownBugsOf(h, f))
+				if cause := r.causeOf(f, knownBugsOf(h, f)); !tolerated && cause.Rank() < v.Cause.Rank() {
+					v.Cause = cause
+				}
 				v.Circumstances = append(v.Circumstances, f.Circumstances)
 				v.Excess = v.Excess || f.Excess != ""
 				if tolerated && f.Known.Ref == "" {

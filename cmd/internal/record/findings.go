@@ -67,6 +67,7 @@ func (n *night) add(group *searches, j Job, a Attempt) {
 		n.caveats.add(*e)
 		run.Profile = e.Profile
 		run.Deployment = e.Deployment
+		run.Inputs = j.Inputs[run.Class]
 	}
 	n.totals.add(a)
 	n.runs = append(n.runs, run)
@@ -131,6 +132,9 @@ func (n *night) track(r Record, result *Result) {
 	result.Series = strings.Join(tonight.Jobs, "+")
 
 	result.Rows = tonight.Track()
+	if result.Done && tonight.Reports {
+		result.Inputs = tonight.LatestInputs()
+	}
 	if result.Done && tonight.Reports && !result.Partial {
 		n.compareRates(tonight, result)
 	}

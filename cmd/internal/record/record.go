@@ -94,6 +94,8 @@ type Plan struct {
 	// Builds has a fingerprint of the server and its settings for each class of test cases. It is empty if sunder cannot
 	// see all of that server.
 	Builds map[string]string `json:"builds,omitempty"`
+	// Inputs has the parts of that fingerprint which sunder can see, so that a later night can say what has changed.
+	Inputs map[string]Identity `json:"inputs,omitempty"`
 	// Cases are the test cases of this shard. A search has one, which stands for all its runs.
 	Cases []reports.Outcome `json:"cases"`
 	// Partial says that the user has chosen only some test cases of the suite.

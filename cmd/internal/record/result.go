@@ -24,6 +24,8 @@ type Result struct {
 	Rows tracking.Rows
 	// Rates replaces those of a memory. It is nil if the night is not whole.
 	Rates []tracking.Rate
+	// Inputs does so too. It is nil if the night has not finished.
+	Inputs []tracking.Inputs
 	// Inconclusive lists every run of the searches that is unknown or has an error, forgiven or not.
 	Inconclusive []reports.Outcome
 	// Tally counts the runs of the last search and its shards.

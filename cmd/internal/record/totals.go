@@ -87,6 +87,8 @@ func (all totals) addTotals(t reports.Totals) {
 	sum.Starved += t.Starved
 	sum.Controls += t.Controls
 	sum.OtherFaults = addCounts(sum.OtherFaults, t.OtherFaults)
+	sum.Settings = addCounts(sum.Settings, t.Settings)
+	sum.Hazards = addCounts(sum.Hazards, t.Hazards)
 	sum.Gaps = addCounts(sum.Gaps, t.Gaps)
 	sum.OmittedFaults = addCounts(sum.OmittedFaults, t.OmittedFaults)
 	sum.OmittedWorkloads = addCounts(sum.OmittedWorkloads, t.OmittedWorkloads)

@@ -97,6 +97,7 @@ func (s *state) recordPlan(ctx context.Context, damage error) error {
 	err := s.dir.Start(ctx, record.Plan{
 		Kind: record.Search, Name: name, Started: s.entry.Started, Shard: s.Shard, Shards: s.Shards, Tested: s.Tested,
 		Cases: []reports.Outcome{runs}, Series: s.Series, Builds: map[string]string{runs.Class: s.Build},
+		Inputs: map[string]record.Identity{runs.Class: s.Inputs},
 	})
 	if err == nil && damage != nil {
 		path := filepath.Join(s.Out, ledger.File)

@@ -75,6 +75,9 @@ func writePage(w io.Writer, dir string, l *ledger.Ledger, ran coverage.Sum, resu
 		if p.Link(f.Dir) == "" {
 			p.Result.Findings[i].Dir = ""
 		}
+		if p.Link(f.Report) == "" {
+			p.Result.Findings[i].Report = ""
+		}
 	}
 	p.Seconds, p.Pairs = pairs(l)
 	for _, name := range slices.Sorted(maps.Keys(l.Features)) {

@@ -32,9 +32,10 @@ type Search struct {
 	Tested record.Identity
 	// Pin are further arguments, which select the snapshot of a working tree and are left out of printed commands.
 	Pin []string
-	// Series names this search in the memory, and Build identifies its server and settings; see [record.Plan].
+	// Series names this search in the memory, and Build and Inputs identify its server and settings; see [record.Plan].
 	Series string
 	Build  string
+	Inputs record.Identity
 	Nights record.Nights
 	// Repeater, if set, repeats the open findings of earlier nights first.
 	Repeater *repeats.Repeater

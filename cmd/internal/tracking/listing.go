@@ -75,11 +75,33 @@ func (r Row) list(evidence string) (all []reports.SuiteFinding) {
 		}
 		listed.Sentence = e.Sentence
 		listed.KnownBug = e.KnownBug
+		if i == 0 {
+			listed.KnownBug = cmp.Or(e.KnownBug, r.knownBug())
+		}
 		listed.Command = e.Command
 		listed.Dir = e.Path(evidence)
 		all = append(all, listed)
 	}
 	return all
+}
+
+// knownBug returns the sentence about the first known bug that any of the row's findings may be, or "".
+func (r Row) knownBug() (sentence string) {
+	for _, f := range r.Findings {
+		sentence = cmp.Or(sentence, f.Example.KnownBug)
+	}
+	return sentence
+}
+
+// clearest returns the example whose report explains the row best.
+func (r Row) clearest() Example {
+	var all []Example
+	for _, e := range r.Examples() {
+		if r.has(e.Signature) || all == nil {
+			all = append(all, *e)
+		}
+	}
+	return slices.MinFunc(all, byClarity)
 }
 
 func (r Row) signatures() (all []string) {
@@ -94,6 +116,8 @@ func (r Row) summary(evidence string) reports.SuiteFinding {
 	f := reports.SuiteFinding{
 		Target: r.Target, State: r.Claim.Settles, Changed: r.Changed, Runs: r.Runs, RunsSinceHit: r.RunsSinceHit,
 		NightsLeft: r.NightsLeft, Settled: r.Claim.Claim, Accepted: r.Accepted, Unchecked: r.Unchecked,
+		Title: reports.RowTitle(r.Target, r.signatures()),
+		Change: r.Change, Cause: r.clearest().Cause, Report: r.clearest().Path(evidence),
 	}
 	if r.State != Settled {
 		f.State = stateNames[r.State]
@@ -163,12 +187,18 @@ func (r Row) entries() string {
 	return strings.Join(lines, "\n")
 }
 
-// extensions returns the tickets that accept other findings of a row's checker, with the row's signatures added.
-func (k Known) extensions(r Row) (entries []string) {
-	for _, t := range k.Tickets {
+// extensions returns the tickets that accept other findings of a row's checker or of its runs, with the row's
+// signatures added.
+func (n *Night) extensions(r Row) (entries []string) {
+	hits := n.hitsOf(r)
+	for _, t := range n.Tickets {
 		accepts := func(name string) bool {
-			return history.RelatedSignatures(name, r.Findings[0].Signature) &&
-				k.Reason(r.Target, Violation{Signature: name}) == t.About
+			together := slices.ContainsFunc(hits, func(h Hit) bool {
+				_, shows := h.Run.violation(name)
+				return shows
+			})
+			return (together || history.RelatedSignatures(name, r.Findings[0].Signature)) &&
+				n.Reason(r.Target, Violation{Signature: name}) == t.About
 		}
 		if !t.isClaim() && !slices.ContainsFunc(t.Signatures, r.has) && slices.ContainsFunc(t.Signatures, accepts) {
 			longer := entry(r.Target, slices.Concat(t.Signatures, r.signatures()), "ticket: "+strconv.Quote(t.About))

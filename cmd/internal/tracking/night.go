@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/prose"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 // A Night is what the runs of one record say about findings.
@@ -47,6 +48,7 @@ func (n Night) Track() (rows Rows) {
 // index sets hits, and returns a new row for each signature of the night.
 func (n *Night) index() (found Rows) {
 	n.hits = map[findingKey][]Hit{}
+	places := map[findingKey]int{}
 	for i := range n.Runs {
 		run := &n.Runs[i]
 		for _, v := range run.Violations {
@@ -55,7 +57,11 @@ func (n *Night) index() (found Rows) {
 			earlier := n.hits[key]
 			if earlier == nil {
 				f := Finding{Signature: v.Signature, Formerly: v.Formerly, First: h.sighting(), Example: run.exampleOf(v)}
+				places[key] = len(found)
 				found = append(found, Row{Target: key.target, State: New, Findings: []Finding{f}})
+			}
+			if f := &found[places[key]].Findings[0]; run.Dir != "" && byClarity(run.exampleOf(v), f.Example) < 0 {
+				f.Example = run.exampleOf(v)
 			}
 
 			// A try has other faults and another rate, so it counts only if it shows what no run has shown.
@@ -86,6 +92,9 @@ func (n *Night) begin(r *Row) {
 		r.apply(nextNight)
 	}
 
+	if len(r.Sources) == 0 && r.State == New {
+		n.noteChange(r)
+	}
 	for i, f := range r.Findings {
 		r.Findings[i].Tonight = n.hits[findingKey{r.Target, f.Signature}]
 	}
@@ -179,6 +188,8 @@ func (n *Night) reopen(r *Row) {
 		return
 	}
 
+	r.Change = ""
+	n.noteChange(r)
 	r.Informed = nil
 	r.Runs = 0
 	r.ReturnedAt = n.Started
@@ -226,7 +237,7 @@ func (n *Night) report(r *Row, f *Finding) {
 	r.OtherJobs = r.OtherJobs && !f.Recovered
 }
 
-// count adds the night to the totals of a row. A finding that has shown tonight gives the row its title.
+// count adds the night to the totals of a row. The worst finding that has shown tonight gives the row its title.
 func (n *Night) count(r *Row, runs int, wasHit bool) {
 	r.Runs += runs
 	r.RunsSinceHit += runs
@@ -241,6 +252,11 @@ func (n *Night) count(r *Row, runs int, wasHit bool) {
 	for i := range r.Findings {
 		r.Findings[i].count()
 	}
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
+		_, rankOfA := story.Title(a.Signature)
+		_, rankOfB := story.Title(b.Signature)
+		return rankOfA - rankOfB
+	})
 	r.putFirst(func(f Finding) bool { return f.HitsTonight > 0 })
 }
 

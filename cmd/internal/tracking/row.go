@@ -1,7 +1,7 @@
 // Package tracking follows findings from night to night. It is pure: [Night.Track] adds the runs of one night to the
 // rows of earlier ones. Package record calls it, and package memory stores what it returns.
 //
-// A [Finding] is one signature of one target. A [Row] has the findings of one checker that were seen together, and a
+// A [Finding] is one signature of one target. A [Row] has the findings that may have one cause, and a
 // [State]. A [Source] is a test case or a search that has shown a row. A [Ticket] is what a person says about some
 // signatures. A hit is a run that shows a finding.
 //
@@ -15,7 +15,7 @@
 //  3. A row is [Closed] only if each source has a rate, measured by fresh tries, and enough clean repeats since the
 //     night of its last hit to outweigh that rate. The chance that this is luck is at most 5 % over all its nights.
 //     Repeats on a server that is known to be the one of that hit close nothing.
-//  4. The findings of a row have one target and one checker, and the same ticket speaks for all of them.
+//  4. The findings of a row have one target, and the same ticket speaks for all of them.
 package tracking
 
 import (
@@ -113,6 +113,8 @@ type Row struct {
 	Night time.Time `json:"night"`
 	// SeenOn has the servers that have shown it.
 	SeenOn []string `json:"seen_on,omitempty"`
+	// Change says whether the server or its settings had changed when it first showed, or last returned.
+	Change string `json:"change,omitempty"`
 	// Informed has the jobs that have run since it became new or returned.
 	Informed []string `json:"informed,omitempty"`
 
@@ -131,7 +133,7 @@ type Row struct {
 	// Accepted is the reason of the ticket that accepts it, and Unchecked says what that has left unchecked.
 	Accepted  string `json:"accepted,omitempty"`
 	Unchecked string `json:"unchecked,omitempty"`
-	// Extensions are the tickets for other findings of its checker, with its signatures added.
+	// Extensions are the tickets for other findings that may have its cause, with its signatures added.
 	Extensions []string `json:"extensions,omitempty"`
 	// NightsLeft estimates the nights until it closes.
 	NightsLeft int `json:"nights_left,omitempty"`

@@ -1,6 +1,8 @@
 package tracking
 
 import (
+	"cmp"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -36,6 +38,8 @@ type Run struct {
 	Server, Deployment string
 	// Build is equal for runs whose servers have the same code and settings. It is empty if that cannot be known.
 	Build string
+	// Inputs are the facts of [Inputs]. They are nil for a run that is not planned.
+	Inputs map[string]string
 	// Violations are the unexpected ones, accepted or not.
 	Violations []Violation
 	// Accepted are those that the run's own accept file has let pass. They get no rows.
@@ -66,6 +70,8 @@ type Violation struct {
 	Signature string `json:"signature"`
 	Why       string `json:"why"`
 	KnownBug  string `json:"known_bug,omitempty"` // see [reports.SuiteFinding]
+	// Cause is its most likely cause.
+	Cause reports.Cause `json:"cause,omitzero"`
 	// Formerly has its former signatures, which are broader.
 	Formerly []string `json:"formerly,omitempty"`
 	// Conditions are those of the run when it showed the violation.
@@ -133,6 +139,8 @@ type Example struct {
 	Sentence  string `json:"sentence,omitempty"`
 	KnownBug  string `json:"known_bug,omitempty"`
 	Command   string `json:"command,omitempty"`
+	// Cause is the most likely cause of that violation.
+	Cause reports.Cause `json:"cause,omitzero"`
 	// Settings are its values of the flags that describe the load. Profile has chosen the server's from its seed.
 	Settings map[string]string `json:"settings,omitempty"`
 	Profile  string            `json:"profile,omitempty"`
@@ -156,6 +164,21 @@ func (e Example) Path(evidence string) string {
 	return filepath.Join(evidence, e.ID)
 }
 
+// byClarity orders examples by how well their reports explain a finding: by the evidence of a cause, and then by how
+// little else happened.
+func byClarity(a, b Example) int {
+	faults := func(e Example) int {
+		switch {
+		case e.Measured:
+			return -1
+		case e.Conditions == nil:
+			return math.MaxInt
+		}
+		return len(e.Conditions.Faults)
+	}
+	return cmp.Or(cmp.Compare(a.Cause.Rank(), b.Cause.Rank()), cmp.Compare(faults(a), faults(b)))
+}
+
 // NeedsRaceDetector reports whether the example had the race detector.
 func (e Example) NeedsRaceDetector() bool {
 	return e.Raced || e.Conditions != nil && slices.Contains(e.Conditions.Instruments, checking.RaceDetector)
@@ -168,6 +191,7 @@ func (r *Run) exampleOf(v Violation) Example {
 	e.Signature = v.Signature
 	e.Sentence = foreign.Clip(strings.TrimSuffix(v.Why, ".")+".", maxSentence)
 	e.KnownBug = v.KnownBug
+	e.Cause = v.Cause
 	e.Conditions = v.Conditions
 	e.Measured = false
 	return e

@@ -52,6 +52,8 @@ type Known struct {
 	Rows Rows `json:"rows,omitempty"`
 	// Rates say how often earlier nights have shown each signature.
 	Rates []Rate `json:"rates,omitempty"`
+	// Inputs are those of the last night of each test case.
+	Inputs []Inputs `json:"inputs,omitempty"`
 }
 
 // Bugs returns some tickets as a list for [history.MatchAll].
@@ -154,6 +156,9 @@ func (k Known) speaksFor(r Row, f Finding) Ticket {
 func (k *Known) Inherit(shard Known) {
 	if k.Rates == nil {
 		k.Rates = shard.Rates
+	}
+	if k.Inputs == nil {
+		k.Inputs = shard.Inputs
 	}
 	for _, r := range shard.Rows {
 		if (r.State.gone() || r.Outdated != nil) && !k.Rows.Has(r.Target, r.Findings[0].Signature) {

@@ -25,6 +25,7 @@ import (
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/reports"
+	"github.com/sunder-dev/sunder/reports/story"
 )
 
 // A Run says what a stand-in run does. The zero value is valid.
@@ -38,6 +39,7 @@ type Run struct {
 	// Formerly is the former signature of each of them.
 	Formerly string
 	Known    *history.KnownBug // the bug that has their symptom
+	Story    *story.Story      // what its report says about its cause
 	// Faults are the families of its faults, and Episodes counts those of the tolerated finding [Tolerated].
 	Faults   []string
 	Episodes int
@@ -166,7 +168,7 @@ func (s *System) writeJSON(path string, v any) error {
 func (r Run) results(accepted []string, cutShort bool) record.Results {
 	s := reports.Summary{
 		Target: cmp.Or(r.Server, "raft"), Variant: r.Variant, Started: time.Now(), Why: "<b>why</b>",
-		KnownBugs: []string{"tolerated x"}, CutShort: cutShort,
+		KnownBugs: []string{"tolerated x"}, CutShort: cutShort, Story: r.Story,
 	}
 	isAccepted := func(signature string) bool { return slices.Contains(accepted, signature) }
 	s.Signatures = slices.DeleteFunc(slices.Clone(r.Signatures), isAccepted)
