@@ -168,6 +168,7 @@ func randomPower(r *rand.Rand, v fault.View, variant string) (s powerSettings) {
 var slowDisk = nodeFamily("slow-disk", Family{
 	About:     "delay each fsync, or block it until the fault is healed",
 	Variants:  []string{"slow", "stalled"},
+	amount:    syncAmount,
 	Selectors: anyNodes,
 	Rare:      true,
 	Deeds: fault.ActionKinds{"slow-syncs": nodeAction(fault.ActionKind{

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -28,11 +29,18 @@ var (
 // A chooser returns the next fault, or nil if the view allows none. It randomizes an empty variant or selector.
 type chooser func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault
 
-// newFamily completes f with a function that chooses its faults.
+// nemesis is a [Family].New.
+func (choose chooser) nemesis(variant, sel string) fault.Nemesis {
+	return nemesisFunc(func(r *rand.Rand, v fault.View) *fault.Fault { return choose(r, v, variant, sel) })
+}
+
+// newFamily completes f with a function that chooses its faults. A family that can hit any one node can also hit a
+// follower. The sets above lack that selector, because it is never chosen at random.
 func newFamily(f Family, choose chooser) Family {
-	f.New = func(variant, sel string) fault.Nemesis {
-		return nemesisFunc(func(r *rand.Rand, v fault.View) *fault.Fault { return choose(r, v, variant, sel) })
+	if i := slices.Index(f.Selectors, selector.Leader); i >= 0 && slices.Contains(f.Selectors, selector.One) {
+		f.Selectors = slices.Insert(slices.Clone(f.Selectors), i+1, selector.Follower)
 	}
+	f.New = choose.nemesis
 	return f
 }
 
@@ -112,6 +120,7 @@ func nodeAction[S any](
 		}
 		return s, err
 	}
+	kind.Settings = reflect.TypeFor[S]()
 	kind.Impact = func(d fault.Action) (history.Impact, error) {
 		s, err := parse(d)
 		if err != nil {
@@ -167,8 +176,10 @@ func linkAction[S any](
 		return how(settings)
 	}
 	return fault.ActionKind{
-		About: about,
-		Needs: []capability.Name{need},
+		About:    about,
+		Needs:    []capability.Name{need},
+		OnLinks:  true,
+		Settings: reflect.TypeFor[S](),
 		Impact: func(d fault.Action) (history.Impact, error) {
 			_, err := parse(d)
 			return impact(d.Links), err

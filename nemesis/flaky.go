@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -19,8 +20,10 @@ var flaky = newFamily(Family{
 	Selectors: anyNodesOrHolder,
 	Rare:      true,
 	Deeds: fault.ActionKinds{"flap": {
-		About: "cut and restore links repeatedly, at short intervals",
-		Needs: []capability.Name{capability.LinkCut},
+		About:    "cut and restore links repeatedly, at short intervals",
+		Needs:    []capability.Name{capability.LinkCut},
+		OnLinks:  true,
+		Settings: reflect.TypeFor[flapSettings](),
 		Impact: func(d fault.Action) (history.Impact, error) {
 			if _, err := flapOf(d); err != nil {
 				return history.Impact{}, err

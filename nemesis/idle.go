@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"reflect"
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -17,6 +18,7 @@ var idle = newFamily(Family{
 	Deeds: fault.ActionKinds{"pause-clients": {
 		About:       "keep clients from beginning calls",
 		Maintenance: true,
+		Settings:    reflect.TypeFor[idleSettings](),
 		Impact: func(d fault.Action) (history.Impact, error) {
 			_, err := fault.Settings[idleSettings](d)
 			if err == nil && len(d.Nodes)+len(d.Links) > 0 {

@@ -57,7 +57,8 @@ type Family struct {
 	// fault.
 	New func(variant, selector string) fault.Nemesis
 
-	hints scheduler.Hints
+	hints  scheduler.Hints
+	amount amount
 }
 
 // Needs returns the capabilities that the family requires of the fleet and the target, sorted and without duplicates.
@@ -150,7 +151,8 @@ func Lists() map[string]string {
 //	nemesis = family [ ":" variant ] [ "@" selector ]
 //
 // Streams run concurrently, and each picks one of its nemeses at random for every fault. A selector may list nodes, as
-// in "n1:n3". The keys of [Lists] abbreviate lists of nemeses. The arguments hold and rest are the default mean
+// in "n1:n3", or name links, as in "from-leader-to-follower". Some families take an amount as their variant, as in
+// "delay:2s". The keys of [Lists] abbreviate lists of nemeses. The arguments hold and rest are the default mean
 // duration of a fault and of the pause after it. The [Directors] choose their own faults and timing.
 func (all Families) Parse(spec string, hold, rest time.Duration) ([]fault.Stream, error) {
 	var streams []fault.Stream
@@ -273,7 +275,8 @@ func (all Families) parseStream(list string) (fault.Stream, error) {
 			return stream, err
 		}
 		turns = append(turns, n)
-		if strings.HasSuffix(item, "@"+selector.Leader) {
+		_, sel, _ := strings.Cut(item, "@")
+		if selector.Mentions(sel, selector.Leader) || selector.Mentions(sel, selector.Follower) {
 			stream.Aiming = append(stream.Aiming, capability.Leader)
 		}
 		stream.Aiming = append(stream.Aiming, family.Asks()...)
@@ -307,11 +310,10 @@ func parseRhythm(text string) (hold, rest time.Duration, when *fault.Trigger, er
 }
 
 // parseOne parses "family:variant:argument@selector".
-func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
+func (all Families) parseOne(text string) (n fault.Nemesis, family Family, err error) {
 	rest, sel, selected := strings.Cut(text, "@")
 	name, whole, shaped := strings.Cut(rest, ":")
 	variant, detail, detailed := strings.Cut(whole, ":")
-	role, inRole, byRole := strings.Cut(sel, ".")
 	family, ok := all[name]
 	switch {
 	case name == swarmSpec || name == watchSpec,
@@ -320,15 +322,12 @@ func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 	case !ok:
 		return nil, family, fmt.Errorf("unknown nemesis %q; choose from %s", name, strings.Join(all.Names(), ", "))
 	case shaped && !slices.Contains(family.Variants, variant):
-		return nil, family, choice(name, "variant", variant, family.Variants)
-	case byRole && !slices.Contains(selector.InRole, inRole):
-		return nil, family, choice("the role "+role, "target selector", inRole, selector.InRole)
-	case selected && !byRole && !slices.Contains(family.Selectors, sel) &&
-		(family.Selectors == nil || selector.Named(sel) == nil):
-		return nil, family, choice(name, "target selector", sel, family.Selectors)
-	case selected && !slices.Contains(family.Selectors, selector.Holder) && (byRole || selector.NamesCompanion(sel)):
-		return nil, family, fmt.Errorf("%s applies only to members of the cluster, but %s names a client or a role",
-			name, sel)
+		if family.amount.parse == nil {
+			return nil, family, choice(name, "variant", variant, family.Variants)
+		}
+		if family, err = family.withAmount(name, whole); err != nil {
+			return nil, family, err
+		}
 	case detailed && family.Detail == nil:
 		return nil, family, choice(name, "variant", whole, family.Variants)
 	case detailed:
@@ -336,10 +335,33 @@ func (all Families) parseOne(text string) (fault.Nemesis, Family, error) {
 			return nil, family, fmt.Errorf("%s:%s: %w", name, variant, err)
 		}
 	}
-	if byRole {
-		return atRole(family, whole, role, inRole), family, nil
+	if !selected {
+		return family.New(whole, ""), family, nil
 	}
-	return family.New(whole, sel), family, nil
+	n, err = family.selecting(name, whole, sel)
+	return n, family, err
+}
+
+// selecting returns the nemesis of a family for a target selector that the user has written.
+func (f Family) selecting(name, variant, sel string) (fault.Nemesis, error) {
+	role, inRole, byRole := strings.Cut(sel, ".")
+	known := slices.Contains(f.Selectors, sel) || f.Selectors != nil && selector.Named(sel) != nil
+	switch {
+	case !byRole && !known && selector.IsPath(sel):
+		return onPath(name, f, variant, sel)
+	case byRole && !slices.Contains(selector.InRole, inRole):
+		return nil, choice("the role "+role, "target selector", inRole, selector.InRole)
+	case !byRole && !known && f.onLinks():
+		return nil, fmt.Errorf("%w, a list of nodes, or links such as between-n1-and-n2 or from-leader-to-follower",
+			choice(name, "target selector", sel, f.Selectors))
+	case !byRole && !known:
+		return nil, choice(name, "target selector", sel, f.Selectors)
+	case !slices.Contains(f.Selectors, selector.Holder) && (byRole || selector.NamesCompanion(sel)):
+		return nil, fmt.Errorf("%s applies only to members of the cluster, but %s names a client or a role", name, sel)
+	case byRole:
+		return atRole(f, variant, role, inRole), nil
+	}
+	return f.New(variant, sel), nil
 }
 
 // atRole returns a nemesis that selects among the nodes of a role.

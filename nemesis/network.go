@@ -48,7 +48,7 @@ var (
 )
 
 var delay = linkFamily("delay", Family{
-	About: "delay messages", Variants: delayVariants, Rare: true,
+	About: "delay messages", Variants: delayVariants, amount: delayAmount, Rare: true,
 	Deeds: fault.ActionKinds{"delay": linkAction("delay messages", capability.LinkDelay,
 		func(links []node.Link) history.Impact { return history.Impact{Slow: links} },
 		func(s delaySettings) (node.Impairment, error) {

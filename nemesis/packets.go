@@ -13,22 +13,22 @@ import (
 // delays. UDP traffic, such as gossip, is really lost, duplicated or reordered.
 var (
 	loss = linkFamily("loss", Family{
-		About: "drop packets at random", Variants: lossVariants,
+		About: "drop packets at random", Variants: lossVariants, amount: shareAmount,
 		Deeds: fault.ActionKinds{"lose": share("lose a share of packets", capability.LinkLoss, lossy,
 			func(s float64) node.Impairment { return node.Impairment{Loss: s} })},
 	}, shares)
 	reorder = linkFamily("reorder", Family{
-		About: "reorder packets", Variants: shareVariants, Rare: true,
+		About: "reorder packets", Variants: shareVariants, amount: shareAmount, Rare: true,
 		Deeds: fault.ActionKinds{"reorder": share("reorder a share of packets", capability.LinkReorder, garbled,
 			func(s float64) node.Impairment { return node.Impairment{Reorder: s} })},
 	}, shares)
 	duplicate = linkFamily("duplicate", Family{
-		About: "duplicate packets", Variants: shareVariants, Rare: true,
+		About: "duplicate packets", Variants: shareVariants, amount: shareAmount, Rare: true,
 		Deeds: fault.ActionKinds{"duplicate": share("duplicate a share of packets", capability.LinkDuplicate, garbled,
 			func(s float64) node.Impairment { return node.Impairment{Duplicate: s} })},
 	}, shares)
 	corrupt = linkFamily("corrupt", Family{
-		About: "flip bits in packets", Variants: shareVariants, Rare: true,
+		About: "flip bits in packets", Variants: shareVariants, amount: shareAmount, Rare: true,
 		Deeds: fault.ActionKinds{"corrupt": share("flip a bit in a share of packets", capability.LinkCorrupt, lossy,
 			func(s float64) node.Impairment { return node.Impairment{Corrupt: s} })},
 	}, shares)
@@ -63,7 +63,7 @@ func garbled(links []node.Link) history.Impact { return history.Impact{Garbled: 
 
 // rate limits the bandwidth of the links of nodes. Excess traffic is queued.
 var rate = linkFamily("rate", Family{
-	About: "limit the bandwidth of links", Variants: []string{"slow", "crawl"}, Rare: true,
+	About: "limit the bandwidth of links", Variants: []string{"slow", "crawl"}, amount: rateAmount, Rare: true,
 	// The links count as lossy, because queued traffic may arrive too late.
 	Deeds: fault.ActionKinds{"narrow": linkAction("limit the bandwidth, in bytes per second", capability.LinkRate, lossy,
 		func(s rateSettings) (i node.Impairment, err error) {

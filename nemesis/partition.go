@@ -110,6 +110,10 @@ func planPartition(r *rand.Rand, v fault.View, variant, sel string) cuts {
 		return f
 	}
 	switch nodes := selector.Named(sel); {
+	case sel == selector.Follower && len(selector.Followers(v)) == 0:
+		return f
+	case sel == selector.Follower && (variant == majoritiesRing || variant == swing || variant == bySites):
+		return f // these variants choose their own nodes
 	case len(nodes) > 1 && variant == bridge: // there is only one bridge node
 		return f
 	case nodes != nil && (variant == majoritiesRing || variant == swing): // these variants choose their own nodes
@@ -131,7 +135,7 @@ func planPartition(r *rand.Rand, v fault.View, variant, sel string) cuts {
 		f.sel = "" // it affects all nodes equally
 		f.links = ringCuts(random.Shuffled(r, v.Nodes))
 	case bridge:
-		if sel != selector.Leader && selector.Named(sel) == nil {
+		if sel != selector.Leader && sel != selector.Follower && selector.Named(sel) == nil {
 			sel = selector.One // there is only one bridge node
 		}
 		f.nodes = selector.Nodes(r, v, sel)
@@ -176,7 +180,7 @@ func planPartition(r *rand.Rand, v fault.View, variant, sel string) cuts {
 }
 
 // smallSide returns a minority of the nodes, or half of an even number. The selector "leader" includes the leader, and
-// "majority" excludes it.
+// "majority" excludes it. With "follower", all of them are followers.
 func smallSide(r *rand.Rand, v fault.View, sel string) []string {
 	if selector.Named(sel) != nil {
 		return selector.Nodes(r, v, sel)
@@ -185,6 +189,10 @@ func smallSide(r *rand.Rand, v fault.View, sel string) []string {
 	count := max(1, (len(order)-1)/2)
 	if len(order)%2 == 0 && r.IntN(4) > 0 {
 		count = len(order) / 2
+	}
+	if sel == selector.Follower {
+		followers := random.Shuffled(r, selector.Followers(v))
+		return followers[:min(count, len(followers))]
 	}
 	if len(v.Leaders) == 0 || (sel != selector.Leader && sel != selector.Majority) {
 		return order[:count]
@@ -254,7 +262,7 @@ func ringCuts(ring []string) []node.Link {
 
 // CutLinks returns a fault stream that cuts exactly the given links.
 func CutLinks(links ...node.Link) fault.Stream {
-	f := &fault.Fault{Family: "partition", Variant: "links", Deeds: []fault.Action{{Kind: "cut", Links: links}}}
+	f := &fault.Fault{Family: "partition", Variant: chosenLinks, Deeds: []fault.Action{{Kind: "cut", Links: links}}}
 	return fault.Stream{Name: f.Name(), Deeds: partition.Deeds, Nemesis: nemesisFunc(
 		func(*rand.Rand, fault.View) *fault.Fault { return f },
 	)}

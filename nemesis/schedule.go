@@ -49,11 +49,12 @@ func (all Families) ReadSchedule(path string) (*fault.Schedule, error) {
 //
 //	at 5s isolate leader for 3s
 //	when leader-elected kill leader for 500ms
+//	at 9s delay:2s from leader to follower for 5s
 //	after 1s when write-acknowledged/300ms pause n1,n3 for 2s while n1 leads
 //
 // A sentence has a time, a trigger or both, a fault (a family, a variant, or "family:variant"), an optional target
-// selector or list of nodes, and a duration. It may go on with "or until" a trigger, and with the node that stands for
-// the leader.
+// selector, list of nodes or links, and a duration. It may go on with "or until" a trigger, and with the node that
+// stands for the leader.
 //
 // The text may also be a reproducer, whose field "schedule" is then read.
 func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
@@ -106,6 +107,9 @@ func (all Families) ParseSchedule(text []byte) (*fault.Schedule, error) {
 		}
 		if err != nil {
 			return nil, faultError(text, path, i, err)
+		}
+		if f := item.Fault; f != nil && f.Family == "" && len(f.Deeds) > 0 {
+			f.Family = f.Deeds[0].Kind
 		}
 		item.Stream = history.CurrentNemesis(item.Stream)
 		s.Faults = append(s.Faults, item)
@@ -176,7 +180,7 @@ func strictly(text []byte, into any) error {
 
 // sentence matches "at 5s when leader-elected kill n1 for 3s or until role-changed while n1 leads".
 var sentence = regexp.MustCompile(
-	`^(?:(at|after) (\S+) )?(?:when (\S+) )?(\S+)(?: (\S+))? for (\S+)(?: or until (\S+))?(?: while (\S+) leads)?$`)
+	`^(?:(at|after) (\S+) )?(?:when (\S+) )?(\S+)(?: (.+))? for (\S+)(?: or until (\S+))?(?: while (\S+) leads)?$`)
 
 func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	bad := func(err error) (fault.Scheduled, error) { return s, fmt.Errorf("%q: %w", text, err) }
@@ -204,6 +208,11 @@ func (all Families) parseSentence(text string) (s fault.Scheduled, err error) {
 	if err != nil {
 		return bad(err)
 	}
+	// The names are swapped after the choice, when the chosen node may no longer be a follower.
+	if s.Leader != "" && selector.Mentions(strings.ReplaceAll(sel, " ", "-"), selector.Follower) {
+		return bad(fmt.Errorf(`"follower" is chosen when the fault begins; leave out "while %s leads", or name the node`,
+			s.Leader))
+	}
 	s.Pick = &pick
 	return s, nil
 }
@@ -217,9 +226,22 @@ func optionalTrigger(text string) (*fault.Trigger, error) {
 }
 
 // Pick returns the fault stream for what, which is a family, a variant or "family:variant". The argument sel is a
-// target selector, a list of nodes ("n1,n3"), or empty.
+// target selector, a list of nodes ("n1,n3"), links ("from leader to follower"), or empty. For links, what may also be
+// "cut".
 func (all Families) Pick(what, sel string) (fault.Stream, error) {
 	name, variant, shaped := strings.Cut(what, ":")
+	words := strings.Fields(sel)
+	isPath := len(words) > 0 && selector.IsPath(words[0])
+	_, ownCut := all["cut"]
+	switch cuts := what == "cut" && !ownCut; {
+	case cuts && isPath:
+		name = "partition"
+	case cuts:
+		return fault.Stream{}, fmt.Errorf(`cut needs links, which are written like %s`, selector.PathForms)
+	case len(words) > 1 && !isPath:
+		return fault.Stream{}, fmt.Errorf(`%q is not one selector; write nodes like "follower" or "n1,n3", links like %s, `+
+			`and an amount like "delay:2s"`, sel, selector.PathForms)
+	}
 	if _, ok := all[name]; !ok && !shaped {
 		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Variants, name) })
 		if slices.Contains(having, "partition") { // hold has the same variants
@@ -235,7 +257,7 @@ func (all Families) Pick(what, sel string) (fault.Stream, error) {
 		spec += ":" + variant
 	}
 	if sel != "" {
-		spec += "@" + strings.ReplaceAll(sel, ",", selector.Separator)
+		spec += "@" + strings.ReplaceAll(strings.Join(words, "-"), ",", selector.Separator)
 	}
 	return all.parseStream(spec)
 }

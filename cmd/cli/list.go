@@ -100,7 +100,7 @@ func (f *listFlags) run(cmd *cobra.Command, part string) error {
 		rows = append(rows, console.Row{Name: e.Name, Text: e.About})
 		if family := f.Nemeses[e.Name]; part == "nemeses" {
 			if len(family.Variants) > 0 {
-				rows = append(rows, console.Row{Text: "variants: " + strings.Join(family.Variants, ", ")})
+				rows = append(rows, console.Row{Text: "variants: " + strings.Join(family.VariantsForHelp(), ", ")})
 			}
 			if len(family.Selectors) > 0 {
 				rows = append(rows, console.Row{Text: "selectors: " + strings.Join(family.Selectors, ", ")})

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/history"
@@ -21,6 +24,10 @@ type ActionKind struct {
 	About string
 	// Needs are the capabilities that the fleet must have, and Asks those that the target must have.
 	Needs, Asks []capability.Name
+	// OnLinks says that the action applies to links instead of nodes.
+	OnLinks bool
+	// Settings is the type of the action's settings, for the reference. It may be nil.
+	Settings reflect.Type
 	// Operation says that the action is a single request, such as a leadership transfer. It has no impact on the
 	// cluster's ability to serve, and there is nothing to undo.
 	Operation bool
@@ -61,13 +68,17 @@ func (k ActionKinds) Impact(f Fault, nodes []string) (sum Impact, err error) {
 	if f.Name() == history.FHeal {
 		return sum, fmt.Errorf("a fault cannot be called %q", history.FHeal)
 	}
-	if f.Family == "" || len(f.Deeds) == 0 {
-		return sum, errors.New(`a fault needs a "family" and at least one action in "deeds"`)
+	if len(f.Deeds) == 0 {
+		return sum, errors.New(`a fault needs at least one action in "deeds"`)
+	}
+	if f.Family == "" {
+		return sum, errors.New(`a fault needs a "family"`)
 	}
 	for _, d := range f.Deeds {
 		kind, ok := k[d.Kind]
 		if !ok {
-			return sum, fmt.Errorf("fault %s: unknown action %q", f.Name(), d.Kind)
+			return sum, fmt.Errorf("fault %s: unknown action %q; choose from %s",
+				f.Name(), d.Kind, strings.Join(slices.Sorted(maps.Keys(k)), ", "))
 		}
 		if unknown := lists.Without(slices.Concat(d.Nodes, f.Nodes, control.Endpoints(d.Links)), nodes...); len(unknown) > 0 {
 			return sum, fmt.Errorf("fault %s: %q is not a node of this cluster, which has %v", f.Name(), unknown[0], nodes)

@@ -12,7 +12,8 @@ import (
 // Fault is a fault with its nodes and links chosen. It is plain data, so it can be stored in a [Schedule] and repeated.
 type Fault struct {
 	// Family, Variant and Selector are the kind of fault, its variant and the target selector with which it was chosen:
-	// "partition", "halves", "leader". They only describe the fault; Deeds defines what is done.
+	// "partition", "halves", "leader". They only describe the fault; Deeds defines what is done. If a file
+	// leaves out Family, the fault is named after its first action.
 	Family   string `json:"family"`
 	Variant  string `json:"shape,omitempty"`
 	Selector string `json:"aim,omitempty"`
@@ -37,8 +38,8 @@ type Action struct {
 	// Nodes and Links are the nodes or the links that it applies to, depending on its kind.
 	Nodes []string    `json:"nodes,omitempty"`
 	Links []node.Link `json:"links,omitempty"`
-	// With is an object with the settings of the action, such as `{"by": "50ms"}` for a delay. A recorded schedule
-	// shows the settings of its actions.
+	// With is an object with the settings of the action, such as `{"by": "50ms"}` for a delay. See
+	// docs/reference/input-files.md#actions-and-their-settings.
 	With json.RawMessage `json:"with,omitempty"`
 }
 

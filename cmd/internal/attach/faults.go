@@ -33,12 +33,13 @@ func (f *File) families() nemesis.Families {
 	if f.AllowMajority {
 		selectors = append(selectors, "majority", "all")
 	}
+	offered := append(slices.Clip(selectors), "follower") // never chosen at random
 	for name := range f.Faults {
 		kinds := builtin[name].Deeds // those of kill and pause call the node's methods
 		if name != kill && name != pause {
 			kinds = fault.ActionKinds{name: f.action(name)}
 		}
-		all[name] = nemesis.Family{Selectors: selectors, Deeds: kinds, New: func(_, selector string) fault.Nemesis {
+		all[name] = nemesis.Family{Selectors: offered, Deeds: kinds, New: func(_, selector string) fault.Nemesis {
 			return chooser{name, selector, selectors, builtin[kill]}
 		}}
 	}

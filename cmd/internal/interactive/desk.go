@@ -129,11 +129,13 @@ func (f Fault) String() string {
 }
 
 // Commands describes the commands of [Desk.Do].
-const Commands = `  kill leader          inject a fault into leader, one, minority, majority, all
+const Commands = `  kill leader          inject a fault into leader, follower, one, minority,
+                       majority or all
   kill n1,n2           inject it into the named nodes
   isolate n1 for 3s    short for partition:isolate; "for 3s" heals the fault
                        after that time (see 'sunder list nemeses')
   cut n1 n2            cut the link between two nodes; n1>n2 cuts one direction
+  delay:2s to leader   impair links: between A and B, from A to B, from A, to B
   heal                 heal all faults; heal 3 5 heals those with these numbers
   status               show the nodes, the active faults, and counts of calls
   wait 3s              wait before the next command
@@ -211,6 +213,9 @@ func (d *Desk) inject(words []string, w io.Writer) error {
 
 // stream parses a command into a fault stream.
 func (d *Desk) stream(words []string) (fault.Stream, error) {
+	if len(words) > 1 && slices.Contains([]string{"between", "from", "to"}, words[1]) {
+		return d.Families.Pick(words[0], strings.Join(words[1:], " "))
+	}
 	if words[0] == "cut" {
 		links, err := d.links(words[1:])
 		return nemesis.CutLinks(links...), err

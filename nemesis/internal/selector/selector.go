@@ -16,6 +16,7 @@ import (
 const (
 	One      = "one"      // a random node
 	Leader   = "leader"   // the leader with the highest term, if there is one
+	Follower = "follower" // one of [Followers]; never chosen at random
 	Minority = "minority" // the most nodes whose loss leaves a quorum, but at least one
 	Majority = "majority" // the fewest nodes whose loss leaves no quorum
 	All      = "all"
@@ -72,7 +73,9 @@ func Nodes(r *rand.Rand, v fault.View, sel string) []string {
 	count := 1
 	switch sel {
 	case Holder:
-		return random.Shuffled(r, v.Holders)[:min(1, len(v.Holders))]
+		return oneOf(r, v.Holders)
+	case Follower:
+		return oneOf(r, Followers(v))
 	case Leader:
 		return v.Leaders[:min(1, len(v.Leaders))]
 	case Minority:
@@ -85,6 +88,44 @@ func Nodes(r *rand.Rand, v fault.View, sel string) []string {
 	hit := random.Shuffled(r, v.Nodes)[:count]
 	slices.SortFunc(hit, func(a, b string) int { return slices.Index(v.Nodes, a) - slices.Index(v.Nodes, b) })
 	return hit
+}
+
+// oneOf returns a list with one of the nodes, or an empty one.
+func oneOf(r *rand.Rand, nodes []string) []string {
+	return random.Shuffled(r, nodes)[:min(1, len(nodes))]
+}
+
+// Followers returns the members that run and follow the leader, or none if there is no leader. Not every target
+// reports a member's leader or role, so it returns the members with the best evidence: those that name the leader, or
+// else those that answer, or else all that run.
+func Followers(v fault.View) []string {
+	if len(v.Leaders) == 0 {
+		return nil
+	}
+	var loyal, answering, silent []string
+	for _, n := range Without(Up(v, v.Nodes), v.Leaders) {
+		switch s, answers := v.Statuses[n]; {
+		case !answers:
+			silent = append(silent, n)
+		case slices.Contains([]string{"candidate", "pre-candidate", "learner"}, s.Role):
+		case s.Leader == v.Leaders[0]:
+			loyal = append(loyal, n)
+		default:
+			answering = append(answering, n)
+		}
+	}
+	switch {
+	case loyal != nil:
+		return loyal
+	case answering != nil:
+		return answering
+	}
+	return silent
+}
+
+// Mentions reports whether sel is the selector word, or a [Path] that has it as an end.
+func Mentions(sel, word string) bool {
+	return sel == word || IsPath(sel) && slices.Contains(strings.Split(sel, "-"), word)
 }
 
 // Up returns those of the given nodes and client processes that are running and have a network.
