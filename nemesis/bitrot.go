@@ -56,6 +56,7 @@ func damageFiles(ctx context.Context, in *fault.Injection, nodes []string, s dam
 }
 
 type damageSettings struct {
+	// How is "flip", "zero" or "truncate".
 	How node.Damage `json:"how"`
 	// Seed chooses the file and the position in it.
 	Seed uint64 `json:"draw"`

@@ -43,7 +43,7 @@ var cutClients = newFamily(Family{
 })
 
 type strandSettings struct {
-	Lost string `json:"lost"`
+	Lost string `json:"lost"` // the direction that is lost: "requests", "answers" or "both"
 }
 
 func strand(ctx context.Context, in *fault.Injection, nodes []string, s strandSettings) error {

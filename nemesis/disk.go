@@ -191,7 +191,7 @@ var slowDisk = nodeFamily("slow-disk", Family{
 })
 
 type syncSettings struct {
-	By fault.Duration `json:"by"`
+	By fault.Duration `json:"by"` // the delay of each sync
 }
 
 // syncWait is how long a node has to call sync, which confirms the fault.

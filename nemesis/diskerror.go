@@ -29,11 +29,12 @@ var allDiskErrors = slices.Concat(diskErrorVariants, singleErrors)
 // that it could not write. To test that, a power failure follows, so the server restarts with only its synced data.
 // No kill follows a single error; see [failCall].
 var diskError = newFamily(Family{
-	About:     "fail disk calls before a power failure, or fail a single call and let the server run on",
+	About:     "fail disk calls before a power failure, or for as long as a sentence says; or fail a single call",
 	Variants:  allDiskErrors,
 	Selectors: anyNodes,
 	Rare:      true,
-	Deeds: fault.ActionKinds{"fail-call": failCall, "fail-disk": nodeAction(fault.ActionKind{
+	timed:     lastingDiskError,
+	Deeds: fault.ActionKinds{"fail-call": failCall, "break-disk": breakDisk, "fail-disk": nodeAction(fault.ActionKind{
 		About: "fail disk calls, then kill the nodes and drop their unsynced writes",
 		Needs: []capability.Name{capability.NodeKill, capability.NodeDisk},
 	}, func(nodes []string, s diskErrorSettings) (impact history.Impact, err error) {
@@ -45,9 +46,11 @@ var diskError = newFamily(Family{
 		}
 		return history.Impact{Down: nodes, Disk: nodes, Full: ifFull(s.Error, nodes)}, nil
 	}, failDisks)},
-}, func(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
+}, randomDiskError)
+
+func randomDiskError(r *rand.Rand, v fault.View, variant, sel string) *fault.Fault {
 	variant = random.Or(r, variant, diskErrorVariants)
-	if slices.Contains(v.Avoid, history.FollowerDiskErrors) {
+	if slices.Contains(v.Avoid, history.FollowerDiskErrors) && sel != selector.Follower {
 		sel = selector.Leader
 	}
 	if slices.Contains(singleErrors, variant) && !slices.Contains(v.Can, capability.ReadOnlyAfterError) {
@@ -59,7 +62,7 @@ var diskError = newFamily(Family{
 	runOn := time.Duration(random.LogUniform(r, 10, 1000)) * time.Millisecond
 	settings := diskErrorSettings{Error: node.DiskError(variant), For: fault.Duration(runOn)}
 	return nodeFault("disk-error", variant, sel, running(r, v, sel), "fail-disk", settings)
-})
+}
 
 // ifFull returns the nodes if the error is a lack of space.
 func ifFull(how node.DiskError, nodes []string) []string {
@@ -89,8 +92,9 @@ func failDisks(ctx context.Context, in *fault.Injection, nodes []string, s diskE
 }
 
 type diskErrorSettings struct {
+	// Error is a variant of the family "disk-error".
 	Error node.DiskError `json:"error"`
-	// For is how long the server may keep running after a call has failed.
+	// For is how long the server may keep running after a call has failed, at most 10s.
 	For fault.Duration `json:"for,omitempty"`
 }
 

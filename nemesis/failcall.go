@@ -38,6 +38,7 @@ var failCall = nodeAction(fault.ActionKind{
 }, failOneCall)
 
 type callSettings struct {
+	// Error is "one-sync", "one-write", "one-full" or "short-write".
 	Error node.DiskError `json:"error"`
 	// SkipBusiest is how many of the busiest files get the error only if no other one is used for a while.
 	SkipBusiest int `json:"spare,omitempty"`

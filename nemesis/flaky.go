@@ -49,8 +49,8 @@ var flaky = newFamily(Family{
 })
 
 type flapSettings struct {
-	Cut  fault.Duration `json:"cut"`  // the mean time for which the links are cut
-	Open fault.Duration `json:"open"` // the mean time for which they work
+	Cut  fault.Duration `json:"cut"`  // the mean time for which the links are cut, at most 400ms
+	Open fault.Duration `json:"open"` // the mean time for which they work, at most 400ms
 	Seed uint64         `json:"seed"` // randomizes the times; at most 53 bits, to be exact as a JSON number
 }
 

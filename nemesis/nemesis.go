@@ -59,6 +59,8 @@ type Family struct {
 
 	hints  scheduler.Hints
 	amount amount
+	// timed, if set, replaces New in a sentence, whose author says how long the fault lasts.
+	timed chooser
 }
 
 // Needs returns the capabilities that the family requires of the fleet and the target, sorted and without duplicates.

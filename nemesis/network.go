@@ -88,6 +88,6 @@ func scaledDelay(r *rand.Rand, v fault.View, sel string, by time.Duration) *faul
 const longestDelay = 3 * time.Second
 
 type delaySettings struct {
-	By     fault.Duration `json:"by"`
+	By     fault.Duration `json:"by"`               // the delay of each message; at most 3s, including Jitter
 	Jitter fault.Duration `json:"jitter,omitempty"` // the maximum random extra delay of each message
 }

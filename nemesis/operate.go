@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -42,21 +43,24 @@ const (
 // operation returns the family that requests a maintenance operation.
 func operation(name, about string, call capability.Name) Family {
 	selectors, transfer := anyNodes, call == capability.MoveLeader
+	kind := nodeAction(fault.ActionKind{
+		About: about, Asks: []capability.Name{call}, Operation: true,
+	}, func(_ []string, s operationSettings) (history.Impact, error) {
+		if s.To != "" && !transfer {
+			return history.Impact{}, errors.New(`only a transfer has a receiver, "to"`)
+		}
+		return history.Impact{Past: call == capability.Compact, Transfer: transfer}, nil
+	}, func(ctx context.Context, in *fault.Injection, nodes []string, s operationSettings) error {
+		return operate(ctx, in, call, nodes, s.To)
+	})
 	if transfer { // only the leader can transfer leadership
 		selectors = []string{selector.Leader}
+	} else {
+		kind.Settings = reflect.TypeFor[noSettings]()
 	}
 	return newFamily(Family{
 		About: about, Selectors: selectors, Rare: true, Explicit: call == capability.SmallEntry,
-		Deeds: fault.ActionKinds{name: nodeAction(fault.ActionKind{
-			About: about, Asks: []capability.Name{call}, Operation: true,
-		}, func(_ []string, s operationSettings) (history.Impact, error) {
-			if s.To != "" && !transfer {
-				return history.Impact{}, errors.New(`only a transfer has a receiver, "to"`)
-			}
-			return history.Impact{Past: call == capability.Compact, Transfer: transfer}, nil
-		}, func(ctx context.Context, in *fault.Injection, nodes []string, s operationSettings) error {
-			return operate(ctx, in, call, nodes, s.To)
-		})},
+		Deeds: fault.ActionKinds{name: kind},
 	}, func(r *rand.Rand, v fault.View, _, sel string) *fault.Fault {
 		if transfer && len(v.Nodes) < 2 {
 			return nil

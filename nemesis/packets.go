@@ -81,5 +81,5 @@ var rates = map[string]rateSettings{"slow": {256 << 10}, "crawl": {32 << 10}}
 const minRate = 1000
 
 type rateSettings struct {
-	BytesPerS int64 `json:"bytes_per_s"`
+	BytesPerS int64 `json:"bytes_per_s"` // the bandwidth of each link, at least 1000
 }

@@ -48,7 +48,7 @@ const clearVariant = "clear"
 const minClears, maxClears = 50, 1000
 
 type clearSettings struct {
-	Times int `json:"times"`
+	Times int `json:"times"` // the number of requests
 }
 
 // clearAlarms appends entries to the log that change nothing, as a monitor does on an idle cluster.

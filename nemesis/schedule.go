@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -239,8 +240,8 @@ func (all Families) Pick(what, sel string) (fault.Stream, error) {
 	case cuts:
 		return fault.Stream{}, fmt.Errorf(`cut needs links, which are written like %s`, selector.PathForms)
 	case len(words) > 1 && !isPath:
-		return fault.Stream{}, fmt.Errorf(`%q is not one selector; write nodes like "follower" or "n1,n3", links like %s, `+
-			`and an amount like "delay:2s"`, sel, selector.PathForms)
+		return fault.Stream{}, fmt.Errorf(`%q is not one selector; a fault is written like "delay:2s follower" or `+
+			`"kill n1,n3", and links like %s`, sel, selector.PathForms)
 	}
 	if _, ok := all[name]; !ok && !shaped {
 		having := slices.DeleteFunc(all.Names(), func(f string) bool { return !slices.Contains(all[f].Variants, name) })
@@ -251,6 +252,11 @@ func (all Families) Pick(what, sel string) (fault.Stream, error) {
 			plain := slices.IndexFunc(having, func(f string) bool { return all[f].Detail == nil })
 			name, variant = having[max(plain, 0)], name
 		}
+	}
+	if f := all[name]; f.timed != nil {
+		f.New = f.timed.nemesis
+		all = maps.Clone(all)
+		all[name] = f
 	}
 	spec := name
 	if variant != "" {

@@ -40,5 +40,5 @@ var otherVersion = newFamily(Family{
 })
 
 type versionSettings struct {
-	Version string `json:"version"`
+	Version string `json:"version"` // one of the other versions of the run
 }

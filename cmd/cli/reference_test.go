@@ -181,13 +181,16 @@ func faultsPage(t *testing.T, m *markdown, a app) {
 		"such as `partition:halves@leader`. The selector says which nodes are hit. A variant or selector that you leave out\n" +
 		"is chosen at random for each fault. The fleet or the target must have the capabilities in the last column;\n" +
 		"`sunder list matrix` shows which combinations do.")
+	m.text("A selector may also list nodes or [name links](runs.md#followers-links-and-amounts). A fault consists of\n" +
+		"[actions](input-files.md#actions-and-their-settings), which a schedule can name one by one.")
 	var rows [][]string
 	each(a.Nemeses, func(name string, f nemesis.Family) {
 		about := f.About
 		if f.Unsafe || f.Explicit {
 			about += " (only if named)"
 		}
-		rows = append(rows, []string{code(name), about, code(f.Variants...), code(f.Selectors...), code(f.Needs()...)})
+		variants := strings.Join(append([]string{code(f.Variants...)}, f.VariantsForHelp()[len(f.Variants):]...), ", ")
+		rows = append(rows, []string{code(name), about, variants, code(f.Selectors...), code(f.Needs()...)})
 	})
 	m.table([]string{"family", "effect", "variants", "selectors", "needs"}, rows)
 	m.text("## Combinations")

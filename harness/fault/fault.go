@@ -38,8 +38,8 @@ type Action struct {
 	// Nodes and Links are the nodes or the links that it applies to, depending on its kind.
 	Nodes []string    `json:"nodes,omitempty"`
 	Links []node.Link `json:"links,omitempty"`
-	// With is an object with the settings of the action, such as `{"by": "50ms"}` for a delay. See
-	// docs/reference/input-files.md#actions-and-their-settings.
+	// With is an object with the settings of the action, such as `{"by": "50ms"}` for a delay. The tables in
+	// docs/reference/input-files.md#actions-and-their-settings list them.
 	With json.RawMessage `json:"with,omitempty"`
 }
 

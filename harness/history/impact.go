@@ -44,8 +44,8 @@ type Impact struct {
 	// Disk and Clock are the nodes with a disk fault or a clock fault.
 	Disk  []string `json:"disk,omitempty"`
 	Clock []string `json:"clock,omitempty"`
-	// Erring are nodes of Disk on which a single call fails, and which are not killed. They may exit on purpose, and are
-	// then restarted. Otherwise they must serve as before.
+	// Erring are nodes of Disk on which calls fail, and which are not killed. They may exit on purpose, and are then
+	// restarted. Otherwise they must serve as before once the errors end.
 	Erring []string `json:"erring,omitempty"`
 	// Full are nodes of Disk whose only error is a lack of space, which damages no data.
 	Full []string `json:"full,omitempty"`

@@ -51,6 +51,9 @@ const (
 	DiskFull DiskError = "full"
 )
 
+// EverySyncFails fails every sync as [OneSyncFails] does, for a server that is not killed afterwards.
+const EverySyncFails DiskError = "every-sync"
+
 // These values of DiskError fail a single call, for a server that is not killed afterwards.
 const (
 	// OneSyncFails is like [SyncFails]. Its data also leaves the page cache once the file is closed, so that the next

@@ -21,6 +21,9 @@ type State struct {
 	// Repairs says that Leave does more than restart the process. It is then used for the restart even if another
 	// fault keeps the node down for longer.
 	Repairs bool
+	// Fatal says that a new process would not survive in this state. A node whose process ends, for whatever reason,
+	// is therefore restarted only when it leaves the state.
+	Fatal bool
 	// OfProcess says that the state applies to a running process, and is applied again after a restart.
 	OfProcess bool
 	// NoNetwork says that a node in this state can neither send nor receive.

@@ -98,10 +98,6 @@ func checkImpact(kind fault.ActionKind, d fault.Action) (history.Impact, error) 
 	case nothing && !kind.Operation:
 		return impact, errors.New("the action declares no impact and is not an operation")
 	}
-	// A single error is over by the time that it is confirmed.
-	impact.Disk = slices.DeleteFunc(slices.Clone(impact.Disk), func(n string) bool {
-		return slices.Contains(impact.Erring, n)
-	})
 	odd := d
 	odd.With = json.RawMessage(`{"no such setting":1}`)
 	if _, err := kind.Impact(odd); err == nil {
@@ -167,6 +163,10 @@ func seen(ctx context.Context, c *cluster.Cluster, fake *harnesstest.Fake) (impa
 
 // same reports whether two impacts are equal, ignoring order.
 func same(a, b history.Impact) bool {
+	// The errors of such a node may be over by the time that they are confirmed.
+	erring := func(n string) bool { return slices.Contains(a.Erring, n) || slices.Contains(b.Erring, n) }
+	a.Disk = slices.DeleteFunc(slices.Clone(a.Disk), erring)
+	b.Disk = slices.DeleteFunc(slices.Clone(b.Disk), erring)
 	return equal(a.Down, b.Down) && equal(a.Stranded, b.Stranded) && equal(a.Disk, b.Disk) && equal(a.Clock, b.Clock) &&
 		equal(a.Cut, b.Cut) && equal(a.Lossy, b.Lossy) && equal(a.Slow, b.Slow) &&
 		equal(a.Garbled, b.Garbled) && equal(a.Version, b.Version) && a.ReadOnly == b.ReadOnly

@@ -50,6 +50,7 @@ var (
 		"lose-power":    {Kind: "lose-power", Nodes: []string{"n3", "n4"}, With: json.RawMessage(`{"torn":7}`)},
 		"slow-syncs":    {Kind: "slow-syncs", Nodes: []string{"n2"}, With: json.RawMessage(`{"by":"100ms"}`)},
 		"fail-disk":     {Kind: "fail-disk", Nodes: []string{"n3"}, With: json.RawMessage(`{"error":"sync","for":"50ms"}`)},
+		"break-disk":    {Kind: "break-disk", Nodes: []string{"n3"}, With: json.RawMessage(`{"error":"write"}`)},
 		"bend-clock":    {Kind: "bend-clock", Nodes: []string{"n2", "n5"}, With: json.RawMessage(`{"rate":2,"ahead":"-1m0s"}`)},
 		"crash-at":      {Kind: "crash-at", Nodes: []string{"n1"}, With: json.RawMessage(`{"draw":3}`)},
 		"fail-at":       {Kind: "fail-at", Nodes: []string{"n2"}, With: json.RawMessage(`{"draw":3,"for":"50ms"}`)},

@@ -9,12 +9,15 @@ import (
 	"go/token"
 	"go/types"
 	"io/fs"
+	"maps"
 	"path"
 	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sunder-dev/sunder/nemesis"
 )
 
 const updateCommand = "go test ./cmd/internal/fieldref -update"
@@ -188,6 +191,60 @@ func eventFields(g *generator, pkg string, t *doc.Type) string {
 		all[i].key = strings.ToLower(all[i].key)
 	}
 	return tableHead + g.rows(pkg, "", all)
+}
+
+// actions lists the fault actions, and then their settings. Actions with the same settings share their rows.
+func actions(g *generator, _ string, _ *doc.Type) string {
+	kinds := nemesis.Default().Deeds()
+	text := "| `deed` | applies to | effect | settings in `with` |\n| --- | --- | --- | --- |\n"
+	var settings []reflect.Type
+	users := map[reflect.Type][]string{}
+	for _, name := range slices.Sorted(maps.Keys(kinds)) {
+		kind, subject := kinds[name], "`nodes`"
+		switch {
+		case kind.OnLinks:
+			subject = "`links`"
+		case name == "pause-clients":
+			subject = "all clients"
+		}
+		var keys []string
+		for _, f := range reflect.VisibleFields(kind.Settings) {
+			if key, _, _ := strings.Cut(f.Tag.Get("json"), ","); key != "" {
+				keys = append(keys, "`"+key+"`")
+			}
+		}
+		text += row("`"+name+"`", subject, kind.About, strings.Join(keys, ", "))
+		for _, t := range settingsTypes(kind.Settings) {
+			if users[t] == nil {
+				settings = append(settings, t)
+			}
+			users[t] = append(users[t], "`"+name+"`")
+		}
+	}
+
+	text += "\n| `deed` | setting | type | description |\n| --- | --- | --- | --- |\n"
+	for _, t := range settings {
+		pkg, _, _ := strings.Cut(t.String(), ".")
+		own := *definition(g.types[t.String()]).(*ast.StructType).Fields
+		own.List = slices.DeleteFunc(slices.Clone(own.List), func(f *ast.Field) bool { return f.Names == nil })
+		for line := range strings.Lines(g.rows(pkg, "", fieldsOf(&ast.StructType{Fields: &own}))) {
+			text += "| " + strings.Join(users[t], ", ") + " " + line
+		}
+	}
+	return text
+}
+
+// settingsTypes returns a struct and those that it embeds, or nothing if it has no fields.
+func settingsTypes(t reflect.Type) (all []reflect.Type) {
+	if t.NumField() == 0 {
+		return nil
+	}
+	for f := range t.Fields() {
+		if f.Anonymous {
+			all = append(all, settingsTypes(f.Type)...)
+		}
+	}
+	return append(all, t)
 }
 
 func row(cells ...string) string {

@@ -20,7 +20,7 @@ var packages = []string{
 	"checkers/checking", "checkers/liveness", "checkers/serial", "cmd/internal/attach", "cmd/internal/checkflags",
 	"cmd/internal/cmdline", "cmd/internal/hostsfile", "cmd/internal/reproducer", "cmd/internal/suite",
 	"harness/fault", "harness/history", "harness/node", "reports/internal/goals", "reports", "reports/score",
-	"reports/story", "targets/described",
+	"reports/story", "targets/described", "nemesis", "nemesis/internal/trap", "harness/capability",
 }
 
 var pages = []page{
@@ -59,6 +59,7 @@ own.`, []section{
 		{"### Fault", "fault.Fault", fields},
 		{"### Action", "fault.Action", fields},
 		{"### Link", "history.Link", fields},
+		{"### Actions and their settings", "", actions},
 		{"## Reproducer", "reproducer.Reproducer", fields},
 		{"## Accept file", "checkflags.acceptFile", fields},
 		{"## Hosts file", "hostsfile.file", fields},

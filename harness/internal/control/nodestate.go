@@ -83,6 +83,11 @@ func (n nodeState) killed() bool {
 	return slices.ContainsFunc(n.holds, func(s node.State) bool { return s.Ends })
 }
 
+// unstartable reports whether a fault keeps the node from being restarted.
+func (n nodeState) unstartable() bool {
+	return slices.ContainsFunc(n.holds, func(s node.State) bool { return s.Ends || s.Fatal })
+}
+
 // heldDown reports whether a fault keeps the node from serving.
 func (n nodeState) heldDown() bool {
 	return slices.ContainsFunc(n.holds, func(s node.State) bool { return !s.Serves })

@@ -164,19 +164,16 @@ func (s *supervisor) leave(ctx context.Context, state node.State) (rejoin bool, 
 	switch now := s.release(state); {
 	case now.heldIn(state.Name):
 		return false, nil
-	case state.Ends && !now.killed():
-		how := state.Leave
-		switch {
-		case s.repair != nil:
-			how = s.repair
-		case state.Repairs && !s.damaged: // another fault had killed the node first
-			how = startNode
+	case state.Fatal:
+		if err := state.Leave(ctx, s.node); err != nil || s.running() || now.unstartable() {
+			return false, err
 		}
-		s.repair, s.damaged = nil, false
-		if now.replaced() {
-			return true, nil
+		return s.bringBack(ctx, startNode)
+	case state.Ends && !now.unstartable():
+		if state.Repairs && !s.damaged { // another fault had killed the node first
+			return s.bringBack(ctx, startNode)
 		}
-		return false, s.restart(ctx, how)
+		return s.bringBack(ctx, state.Leave)
 	case state.Repairs && s.damaged:
 		s.repair = state.Leave
 		return false, nil
@@ -186,8 +183,24 @@ func (s *supervisor) leave(ctx context.Context, state node.State) (rejoin bool, 
 	return false, state.Leave(ctx, s.node)
 }
 
+// bringBack restarts the node when no fault keeps it down any longer, or reports that it must rejoin instead. A pending
+// repair replaces how.
+func (s *supervisor) bringBack(ctx context.Context, how nodeAction) (rejoin bool, err error) {
+	if s.repair != nil {
+		how = s.repair
+	}
+	s.repair, s.damaged = nil, false
+	if s.state.get().replaced() {
+		return true, nil
+	}
+	return false, s.restart(ctx, how)
+}
+
 // revive restarts the node if it exited unexpectedly and no fault keeps it down.
 func (s *supervisor) revive(ctx context.Context) error {
+	if now := s.state.get(); now.unstartable() && !now.killed() { // it must still count as down
+		return nil
+	}
 	if before := s.state.update(func(n *nodeState) { n.exited = false }); !before.exited || before.killed() {
 		return nil
 	}

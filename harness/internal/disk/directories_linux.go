@@ -26,7 +26,7 @@ type listing struct {
 
 // Fsyncdir implements [fs.FileFsyncdirer].
 func (l *listing) Fsyncdir(context.Context, uint32) syscall.Errno {
-	if errno := l.dir.disk.refusal.strikes(noFile, node.SyncFails, node.OneSyncFails); errno != 0 {
+	if errno := l.dir.disk.refusal.strikes(noFile, node.SyncFails, node.OneSyncFails, node.EverySyncFails); errno != 0 {
 		return errno
 	}
 	err := l.dir.disk.names.Load().syncDir(l.dir.path(), false)

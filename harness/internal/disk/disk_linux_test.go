@@ -364,6 +364,20 @@ func TestSingleErrors(t *testing.T) {
 	require.Equal(t, "aaaaaaa", read(t, dir, "busy"), "other unsynced data stays")
 }
 
+func TestEverySyncFailsUntilTheHeal(t *testing.T) {
+	d, dir := mount(t)
+	log, err := os.Create(filepath.Join(dir, "log"))
+	require.NoError(t, err)
+	d.Fail(node.EverySyncFails)
+	for range 3 {
+		_, err := log.WriteString("entry")
+		require.NoError(t, err)
+		require.ErrorIs(t, log.Sync(), syscall.EIO)
+	}
+	d.Fail("")
+	require.NoError(t, errors.Join(log.Sync(), log.Close()))
+}
+
 func TestACaughtSyncWaitsForTheHeal(t *testing.T) {
 	d, dir := mount(t)
 	log := filepath.Join(dir, "log")

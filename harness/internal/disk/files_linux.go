@@ -346,12 +346,12 @@ func (f *file) catch() bool {
 
 // syncFails returns the injected error of a sync, or 0. The caller holds the file's lock.
 func (f *file) syncFails() syscall.Errno {
-	single := f.disk.refusal.strikes(f.id, node.OneSyncFails)
-	errno := cmp.Or(single, f.disk.refusal.strikes(f.id, node.SyncFails))
+	evicting := f.disk.refusal.strikes(f.id, node.OneSyncFails, node.EverySyncFails)
+	errno := cmp.Or(evicting, f.disk.refusal.strikes(f.id, node.SyncFails))
 	if errno == 0 {
 		return 0
 	}
-	f.evicts = single != 0
+	f.evicts = evicting != 0
 	size, err := f.size()
 	if err == nil {
 		err = f.unsynced.fail(f.below, size)

@@ -31,16 +31,17 @@ var failures = map[node.DiskError]struct {
 	errno syscall.Errno
 	once  bool
 }{
-	node.SyncFails:     {syscall.EIO, true}, // Linux reports a failed writeback only once
-	node.ReadsFail:     {syscall.EIO, false},
-	node.WritesFail:    {syscall.EIO, false},
-	node.DiskFull:      {syscall.ENOSPC, false},
-	node.OneSyncFails:  {syscall.EIO, true},
-	node.OneWriteFails: {syscall.EIO, true},
-	node.FullOnce:      {syscall.ENOSPC, true},
-	node.ShortWrite:    {syscall.ENOSPC, true},
-	node.CatchSync:     {syscall.EINTR, true}, // only a killed process gets it
-	node.CatchGrowth:   {syscall.EINTR, true},
+	node.SyncFails:      {syscall.EIO, true}, // Linux reports a failed writeback only once
+	node.ReadsFail:      {syscall.EIO, false},
+	node.WritesFail:     {syscall.EIO, false},
+	node.DiskFull:       {syscall.ENOSPC, false},
+	node.EverySyncFails: {syscall.EIO, false},
+	node.OneSyncFails:   {syscall.EIO, true},
+	node.OneWriteFails:  {syscall.EIO, true},
+	node.FullOnce:       {syscall.ENOSPC, true},
+	node.ShortWrite:     {syscall.ENOSPC, true},
+	node.CatchSync:      {syscall.EINTR, true}, // only a killed process gets it
+	node.CatchGrowth:    {syscall.EINTR, true},
 }
 
 // noFile stands for a directory, or a file that does not exist yet. It is never spared.

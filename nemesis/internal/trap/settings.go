@@ -37,7 +37,8 @@ type StopSettings struct {
 	Applying bool `json:"applying,omitempty"`
 	// Syncs prefers the failpoints before syncs.
 	Syncs bool `json:"syncs,omitempty"`
-	// During lists [Maintenance] requests to make of the node until it reaches the failpoint.
+	// During lists requests to make of the node until it reaches the failpoint: "store.compact", "store.defragment"
+	// or "store.snapshot".
 	During []capability.Name `json:"during,omitempty"`
 	// For is how long the other goroutines keep running before this one resumes or the process is killed.
 	For fault.Duration `json:"for,omitempty"`
