@@ -105,18 +105,24 @@ func TestDisksFailInNamespaces(t *testing.T) {
 	clitest.Parallel(t)
 	needNamespaces(t, "etcd")
 	// A leader whose disk fails is down, so the fault must outlast an election for any write to succeed.
-	stdout, _ := live(t, child.Valid, slowElections.run(t, "--target etcd --fleet netns", "disk-error:sync one", "disk-error:write leader", "disk-error:full one")...)
-	h, _, err := input.Open(filepath.Dir(lastLine(stdout)), input.Auto, os.Stderr)
-	require.NoError(t, err)
-	failed := 0
-	for _, f := range h.Notes().Faults {
-		var seen struct {
-			Failed []string `json:"disk_failed"`
+	lasting := slowElections.run(t, "--target etcd --fleet netns", "disk-error:sync one", "disk-error:write leader", "disk-error:full one")
+	// Without a sentence, the errors are brief, and a power failure follows.
+	brief := append(strings.Fields("run "+smallCluster+"--target etcd --fleet netns --known-bugs tolerate --seed 1 "+
+		"--nemesis disk-error:sync@follower,disk-error:write@follower=1s/2s --time-limit 10s -o"), t.TempDir())
+	for _, args := range [][]string{lasting, brief} {
+		stdout, _ := live(t, child.Valid, args...)
+		h, _, err := input.Open(filepath.Dir(lastLine(stdout)), input.Auto, os.Stderr)
+		require.NoError(t, err)
+		failed := 0
+		for _, f := range h.Notes().Faults {
+			var seen struct {
+				Failed []string `json:"disk_failed"`
+			}
+			require.NoError(t, json.Unmarshal(f.Evidence, &seen))
+			failed += len(seen.Failed)
 		}
-		require.NoError(t, json.Unmarshal(f.Evidence, &seen))
-		failed += len(seen.Failed)
+		require.Positive(t, failed)
 	}
-	require.Positive(t, failed)
 }
 
 // A real server stops at the named failpoint, even in code that only an operator's request reaches.
