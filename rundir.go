@@ -23,7 +23,7 @@ func NewDir(out string, t harness.Test) (string, error) {
 	a := t.About
 	began := a.Started.UTC().Format("20060102T150405.000")
 	name := strings.Map(func(r rune) rune {
-		if strings.ContainsRune(":@,+=/", r) {
+		if strings.ContainsRune(":@,+=/%", r) {
 			return '-'
 		}
 		return r
