@@ -79,7 +79,7 @@ func busyLinks(r *rand.Rand, v fault.View, nodes []string) []node.Link {
 }
 
 type connectionSettings struct {
-	Rank int `json:"rank,omitempty"` // the rank of the connection by its amount of data; 1, the default, is the busiest connection
+	Rank int `json:"rank,omitempty"` // which connection, by its amount of data; 1, the default, is the busiest
 }
 
 // holdConnectionAction returns the action that holds a connection. If none is in use, it holds the links as a whole,
