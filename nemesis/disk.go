@@ -168,6 +168,7 @@ func randomPower(r *rand.Rand, v fault.View, variant string) (s powerSettings) {
 var slowDisk = nodeFamily("slow-disk", Family{
 	About:     "delay each fsync, or block it until the fault is healed",
 	Variants:  []string{"slow", "stalled"},
+	amount:    syncAmount,
 	Selectors: anyNodes,
 	Rare:      true,
 	Deeds: fault.ActionKinds{"slow-syncs": nodeAction(fault.ActionKind{
@@ -190,7 +191,7 @@ var slowDisk = nodeFamily("slow-disk", Family{
 })
 
 type syncSettings struct {
-	By fault.Duration `json:"by"`
+	By fault.Duration `json:"by"` // the delay of each sync
 }
 
 // syncWait is how long a node has to call sync, which confirms the fault.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/capability"
@@ -19,8 +20,10 @@ var flaky = newFamily(Family{
 	Selectors: anyNodesOrHolder,
 	Rare:      true,
 	Deeds: fault.ActionKinds{"flap": {
-		About: "cut and restore links repeatedly, at short intervals",
-		Needs: []capability.Name{capability.LinkCut},
+		About:    "cut and restore links repeatedly, at short intervals",
+		Needs:    []capability.Name{capability.LinkCut},
+		OnLinks:  true,
+		Settings: reflect.TypeFor[flapSettings](),
 		Impact: func(d fault.Action) (history.Impact, error) {
 			if _, err := flapOf(d); err != nil {
 				return history.Impact{}, err
@@ -46,8 +49,8 @@ var flaky = newFamily(Family{
 })
 
 type flapSettings struct {
-	Cut  fault.Duration `json:"cut"`  // the mean time for which the links are cut
-	Open fault.Duration `json:"open"` // the mean time for which they work
+	Cut  fault.Duration `json:"cut"`  // the mean time for which the links are cut, at most 400ms
+	Open fault.Duration `json:"open"` // the mean time for which they work, at most 400ms
 	Seed uint64         `json:"seed"` // randomizes the times; at most 53 bits, to be exact as a JSON number
 }
 

@@ -110,7 +110,7 @@ func what(f history.Fault) string {
 	case len(impact.Frozen) > 0:
 		return heldGoroutines(f)
 	case len(impact.Erring) > 0:
-		return fmt.Sprintf("One disk call of %s failed (%s)", prose.List(impact.Erring), quoted(f.F))
+		return fmt.Sprintf("%s had a disk error (%s)", prose.List(impact.Erring), quoted(f.F))
 	case len(impact.Disk) > 0:
 		return prose.List(impact.Disk) + " had a slow disk"
 	case len(impact.Garbled) > 0:
