@@ -47,7 +47,7 @@ func describe(t *Test, known []history.KnownBug, pool *clients.Pool, started tim
 	about.MajorityServes = t.majorityServes()
 	about.Failovers = t.plannedFailovers()
 	about.FollowerCut = slices.Contains(about.Failovers, history.PlannedFailover{Kind: history.LeaderPartition})
-	about.RuledOut = slices.Concat(about.RuledOut, t.ruledOut())
+	about.RuledOut = slices.Concat(about.RuledOut, t.ruledOut(), t.optionalLeftOut())
 	if t.Speed > 1 {
 		about.Speed = t.Speed
 	}

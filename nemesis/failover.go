@@ -2,10 +2,12 @@ package nemesis
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/sunder-dev/sunder/harness/capability"
 	"github.com/sunder-dev/sunder/harness/fault"
 )
 
@@ -16,8 +18,16 @@ const (
 	maxFailoverRounds = 1000
 )
 
-// leaderFaults are the common ways to lose a leader.
-var leaderFaults = []string{"kill@leader", "pause@leader", "partition:isolate@leader", "restart@leader"}
+const (
+	leaderSplit    = "partition:halves@leader"
+	leaderHungDisk = "slow-disk:stalled@leader"
+)
+
+// leaderFaults are the common ways to lose a leader. The hung disk comes last, because the failovers before it show how
+// long to wait for a successor that may never come.
+var leaderFaults = []string{
+	"kill@leader", "pause@leader", "partition:isolate@leader", "restart@leader", leaderSplit, leaderHungDisk,
+}
 
 // failoverStream parses "failover" or "failover:ROUNDS". Each round has those of [leaderFaults] that the catalogue has.
 func (all Families) failoverStream(text string) (fault.Stream, error) {
@@ -45,6 +55,24 @@ func (all Families) failoverStream(text string) (fault.Stream, error) {
 	if err != nil {
 		return stream, err
 	}
-	stream.Name, stream.Series = failoverSpec, slices.Repeat(stream.Nemesis.(mix), rounds)
+
+	round := stream.Nemesis.(mix)
+	if i := slices.Index(possible, leaderSplit); i >= 0 {
+		round[i] = withMajority(round[i])
+	}
+	stream.Name, stream.Series = failoverSpec, slices.Repeat(round, rounds)
+	stream.Optional = fault.Optional{Faults: "hung disk", Need: capability.NodeDisk}
 	return stream, nil
+}
+
+// withMajority returns a nemesis that chooses again if a split has equal sides, because neither could elect a leader.
+func withMajority(split fault.Nemesis) fault.Nemesis {
+	return nemesisFunc(func(r *rand.Rand, v fault.View) *fault.Fault {
+		for {
+			f := split.Next(r, v)
+			if f == nil || len(f.Nodes) <= 1 || 2*len(f.Nodes) != len(v.Nodes) {
+				return f
+			}
+		}
+	})
 }

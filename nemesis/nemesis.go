@@ -211,7 +211,7 @@ const SearchTurns = scheduler.Turns
 // Directors returns the names and descriptions of the schedulers, which choose their own faults and timing.
 func Directors() map[string]string {
 	return map[string]string{
-		failoverSpec: "removes the leader in four ways, three times each, until it is replaced; failover:N makes N rounds",
+		failoverSpec: "stops the leader in six ways, three times each, until it is replaced; failover:N makes N rounds",
 		swarmSpec:    "every few seconds, randomizes the kinds of faults, their number, duration and nodes",
 		watchSpec:    "the default: swarm, and scenarios timed to elections and writes",
 		searchSpec:   "like random-faults, but many runs hold a server in one operation while they cause another",

@@ -25,7 +25,7 @@ var runFlagGroups = []flagGroup{
 	{"Deployment", "server-config tls auth source program hosts attach dry-run"},
 	{"Load", "clients load rate roam canaries op-timeout"},
 	{"Faults", "hold rest schedule ledger"},
-	{"Cluster", "profile restore speed sites sites-apart launch-timeout recover-timeout"},
+	{"Cluster", "profile restore speed stock-timeouts sites sites-apart launch-timeout recover-timeout"},
 	{"Checking", "expect threshold known-bugs accept consistency-model min-rate engine check-timeout check-memory " +
 		"fail-fast-on"},
 	{"Output", "format quiet lesson"},

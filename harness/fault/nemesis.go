@@ -55,14 +55,23 @@ type Stream struct {
 	Direct func() Director
 	// Failovers says that the director carries out [View].Failovers.
 	Failovers bool
-	// Series, if set, chooses one fault after the other in place of Nemesis, Hold, Rest and When. Each must remove the
+	// Series, if set, chooses one fault after the other in place of Nemesis, Hold, Rest and When. Each must stop the
 	// leader, and lasts until another node leads. The run goes on beyond its time limit until all are done.
 	Series []Nemesis
+	// Optional names those faults of the Series that a run leaves out if it lacks their capability, and says so. A
+	// leader may outlast them, so they are also healed after a few election timeouts without a successor.
+	Optional Optional
 	// Aiming are the capabilities that the target needs for the stream's target selectors, such as [capability.Leader].
 	Aiming []capability.Name
 }
 
-// Needs returns the capabilities that the stream's faults need.
+// Optional names the faults that a [Stream] can do without.
+type Optional struct {
+	Faults string // such as "hung disk"
+	Need   capability.Name
+}
+
+// Needs returns the capabilities without which the stream cannot run.
 func (l Stream) Needs() []capability.Name {
 	needs := slices.Clone(l.Aiming)
 	if l.Direct != nil {
@@ -71,7 +80,7 @@ func (l Stream) Needs() []capability.Name {
 	for _, k := range l.Deeds {
 		needs = append(append(needs, k.Needs...), k.Asks...)
 	}
-	return needs
+	return slices.DeleteFunc(needs, func(c capability.Name) bool { return c == l.Optional.Need })
 }
 
 // Layout lists the nodes of a run that faults can select.

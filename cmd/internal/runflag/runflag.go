@@ -56,6 +56,7 @@ var table = map[string]Meaning{
 	"server-config":      Server | Path | NeedsValue | Repeatable,
 	"target-flag limits": Server | Pairs | Repeatable,
 	"restore speed":      Server,
+	"stock-timeouts":     Server,
 	"attach hosts":       Server | Essential | Path | OneFile,
 
 	"seed nodes sites sites-apart time-limit op-timeout":                 Load,

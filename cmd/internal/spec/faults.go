@@ -21,6 +21,9 @@ import (
 // setFaults sets the test's schedule or fault streams, and checks that the target supports them.
 func (s *Spec) setFaults(test *harness.Test, target Target) error {
 	test.Lanes = sunder.NoFaults()
+	if s.StockTimeouts {
+		useStockTimeouts(test)
+	}
 	flag, set := "--nemesis", s.setStreams
 	if s.Schedule != "" {
 		flag, set = "--schedule", s.setSchedule
@@ -39,6 +42,12 @@ func (s *Spec) setFaults(test *harness.Test, target Target) error {
 	return nil
 }
 
+func useStockTimeouts(test *harness.Test) {
+	if stock, ok := test.Target.(target.StockTimeoutSetter); ok {
+		stock.UseStockTimeouts()
+	}
+}
+
 func (s *Spec) setStreams(test *harness.Test) error {
 	streams, err := s.Parts.Nemeses.Parse(s.Nemesis, s.Hold, s.Rest)
 	if err != nil {
@@ -49,8 +58,8 @@ func (s *Spec) setStreams(test *harness.Test) error {
 		if l.Series != nil && s.Nodes == 1 {
 			return errors.New("a failover needs another node that can lead; use --nodes 3")
 		}
-		if stock, ok := test.Target.(target.StockTimeoutSetter); ok && l.Series != nil {
-			stock.UseStockTimeouts()
+		if l.Series != nil {
+			useStockTimeouts(test)
 		}
 		if (l.Direct != nil || l.Series != nil) && len(streams) == 1 && (s.Given["hold"] || s.Given["rest"]) {
 			return fmt.Errorf("--hold and --rest have no effect, because %s chooses the duration of faults itself; "+
@@ -119,6 +128,11 @@ func (s *Spec) mayNeed(test *harness.Test, known []harness.Demand) (needs []capa
 	}
 	if slices.Contains(needs, capability.NodeDisk) { // power failures also lose names, where they can
 		needs = append(needs, capability.NodeFileNames)
+	}
+	for _, l := range test.Lanes {
+		if l.Optional.Need != "" {
+			needs = append(needs, l.Optional.Need)
+		}
 	}
 	return target.CapabilitiesOn(needs, test.Target) // the target may be exempt from some faults
 }

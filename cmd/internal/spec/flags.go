@@ -47,6 +47,8 @@ func (s *Spec) Declare(flags *pflag.FlagSet, targets, fleets, workloads string) 
 	flags.DurationVar(&s.TimeLimit, "time-limit", sunder.DefaultTimeLimit, "duration of the load")
 	flags.IntVar(&s.Speed, "speed", 1,
 		"run the clocks of etcd or Consul this many times as fast, for more elections; other durations stay real time")
+	flags.BoolVar(&s.StockTimeouts, "stock-timeouts", false,
+		"keep the election timeouts that etcd and Consul ship with, unless you give your own")
 	flags.DurationVar(&s.OpTimeout, "op-timeout", sunder.DefaultOpTimeout, "how long a client waits for an answer")
 	flags.DurationVar(&s.Hold, "hold", sunder.DefaultHold,
 		"mean duration of a fault; without --nemesis, this flag selects mix (partition,kill,pause)")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/sunder-dev/sunder/harness"
 	"github.com/sunder-dev/sunder/harness/capability"
-	"github.com/sunder-dev/sunder/harness/target"
 )
 
 // Overtime returns a generous estimate of how long a test may outlast its time limit, because a series of failovers,
@@ -43,8 +42,8 @@ func fitReplay(t *harness.Test) {
 	var outlasts, searched bool
 	var lastStart, end time.Duration
 	for _, f := range t.Schedule.Faults {
-		if stock, ok := t.Target.(target.StockTimeoutSetter); ok && f.Stream == failoverStream {
-			stock.UseStockTimeouts()
+		if f.Stream == failoverStream {
+			useStockTimeouts(t)
 		}
 		outlasts = outlasts || f.Stream == failoverStream || f.Fault != nil && f.Fault.Family == "upgrade"
 		searched = searched || f.Stream == searchStream

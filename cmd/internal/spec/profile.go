@@ -39,10 +39,14 @@ var Profiles = map[string]Profile{
 		func(*rand.Rand, target.Entry) Settings { return Settings{"nemesis": "mix"} },
 	},
 	ProfileFailover: {
-		"the settings of sunder failover: three nodes, a light load, and faults that remove the leader",
+		"the settings of sunder failover: five nodes, stock timeouts, a light load, and faults that stop the leader",
 		func(*rand.Rand, target.Entry) Settings {
-			// Most of the time goes to elections, so the required rate is low.
-			return Settings{"nemesis": "failover", "nodes": "3", "rate": "200", "min-rate": "1", "time-limit": "16s"}
+			// With fewer nodes, a split only isolates the leader. Most of the time goes to elections, so the required rate
+			// is low.
+			return Settings{
+				"nemesis": "failover", "nodes": "5", "stock-timeouts": "true", "rate": "200", "min-rate": "1",
+				"time-limit": "16s",
+			}
 		},
 	},
 	"swarm": {
@@ -158,6 +162,9 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 		chosen["nodes"] = "3"
 	}
 	maps.DeleteFunc(chosen, func(name, _ string) bool { return s.Given[name] || s.pins(name) })
+	if s.Schedule != "" && chosen["nodes"] != "" {
+		chosen["nodes"] = strconv.Itoa(s.scheduledNodes())
+	}
 	s.auth = s.auth || chosen["auth"] == "true"
 	s.randomSpeed, s.randomTimeout = chosen["speed"] != "", chosen["op-timeout"] != ""
 	workloads := s.Workload
@@ -179,6 +186,16 @@ func (s *Spec) randomize(system Target) (Settings, error) {
 	used := append(Owners("workload", workloads), Owner{"target", system.Name})
 	maps.DeleteFunc(chosen, func(name, _ string) bool { return !s.Parts.usedBy(name, used) })
 	return chosen, nil
+}
+
+// scheduledNodes returns the size of the cluster on which sunder failover plays a schedule: the size that it was
+// recorded on, or three if it does not say.
+func (s *Spec) scheduledNodes() int {
+	schedule, err := s.Parts.Nemeses.ReadSchedule(s.Schedule)
+	if err != nil || len(schedule.Nodes) == 0 { // build reports the error
+		return 3
+	}
+	return len(schedule.Nodes)
 }
 
 // lightenForRaceDetector adapts random settings to servers that are several times slower. Clients that time out leave
@@ -211,7 +228,7 @@ func (s *Spec) pins(name string) bool {
 	case "load":
 		return s.Given["rate"]
 	case "target-flag", "limits": // a short timeout or a small batch may not tolerate the latency, and is not the user's
-		return s.Given["latency"] || s.Given["sites"] || s.Given["server-config"] || s.Given["threshold"]
+		return s.Given["latency"] || s.Given["sites"] || s.Given["server-config"] || s.Given["threshold"] || s.StockTimeouts
 	case "speed": // these settings have durations, or may name faults or locks, that are meant for real speed
 		if fleet, ok := s.Parts.Fleets[s.Fleet]; ok && !slices.Contains(fleet.Can, capability.NodeClock) {
 			return true

@@ -53,7 +53,7 @@ type Spec struct {
 	Profile, Load                 string
 	Roam, Canaries, FailFast      bool
 	FailFastOn                    string
-	Restore                       bool
+	Restore, StockTimeouts        bool
 	Bugs                          []string
 	Schedule, Ledger, Source      string
 	TargetFlags                   map[string]string

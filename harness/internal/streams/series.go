@@ -9,6 +9,7 @@ import (
 
 	"github.com/sunder-dev/sunder/harness/fault"
 	"github.com/sunder-dev/sunder/harness/internal/control"
+	"github.com/sunder-dev/sunder/harness/internal/features"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
@@ -17,6 +18,10 @@ const (
 	seriesPatience = 2 * time.Minute
 	// seriesLoad is the least time for which clients call before each fault, and under the new leader.
 	seriesLoad = time.Second
+	// A leader has outlasted a fault after outlastingTimeouts election timeouts, which is time for an election and a
+	// split vote with randomized timeouts. The least wait allows for a busy machine.
+	outlastingTimeouts = 5
+	leastOutlasting    = 5 * time.Second
 )
 
 // seriesDriver drives a [fault.Stream] that has a Series. It measures failovers, so each fault meets a cluster that has
@@ -29,6 +34,8 @@ type seriesDriver struct {
 func (d seriesDriver) run(ctx context.Context) {
 	s := d.stream
 	s.env.WarmUp(ctx)
+	var slowest time.Duration // of the failovers so far
+	skipOptional := !slices.Contains(s.env.capabilities(), d.spec.Optional.Need)
 	for _, n := range d.spec.Series {
 		chosen, leader, err := d.choose(ctx, n)
 		if ctx.Err() != nil {
@@ -38,13 +45,40 @@ func (d seriesDriver) run(ctx context.Context) {
 			s.skip(d.spec.Name, fault.Fault{Family: d.spec.Name}, err.Error())
 			return
 		}
+
+		patience := seriesPatience
+		optional := slices.Contains(d.spec.Deeds.Needs(*chosen), d.spec.Optional.Need)
+		if optional && skipOptional {
+			continue
+		}
+		if optional {
+			patience = d.outlasting(slowest)
+		}
+
 		f := s.faults.open(d.spec.Name, *chosen)
-		// A cluster that does not replace its leader would make each further fault wait as long.
-		replaced := s.inject(ctx, f, d.spec.Deeds).Unconfirmed != nil || d.awaitSuccessor(ctx, leader)
-		if s.heal(f) != nil || !replaced {
+		stuck := false
+		if s.inject(ctx, f, d.spec.Deeds).Unconfirmed == nil {
+			elapsed, replaced := d.awaitSuccessor(ctx, leader, patience)
+			slowest = max(slowest, elapsed)
+			// A cluster that does not replace a lost leader would make each further fault wait as long.
+			stuck = !replaced && !optional
+		} else if optional && (*fault.Injection)(f.injection).DidNothing() {
+			skipOptional = true // such as a hung disk of a server that never syncs; the history has this attempt
+		}
+		if s.heal(f) != nil || stuck {
 			return
 		}
 	}
+}
+
+// outlasting returns the time after which a leader counts as not replaced. Not every target states its election
+// timeout, so the slowest failover so far counts too.
+func (d seriesDriver) outlasting(slowest time.Duration) time.Duration {
+	limit := max(leastOutlasting, 2*slowest)
+	if timing := features.Timing(d.stream.env.Cluster.Target); timing != nil {
+		limit = max(limit, outlastingTimeouts*timing.Election)
+	}
+	return min(limit, seriesPatience)
 }
 
 // choose waits until the cluster is whole and has had one leader for a while. It returns the next fault.
@@ -74,17 +108,20 @@ func (d seriesDriver) choose(ctx context.Context, n fault.Nemesis) (f *fault.Fau
 	return f, leader, nil
 }
 
-// awaitSuccessor waits until another node leads and has served for a while, and reports whether one did.
-func (d seriesDriver) awaitSuccessor(ctx context.Context, leader string) bool {
-	env := d.stream.env
+// awaitSuccessor waits until another node leads and has served for a while, and reports whether one did. The duration
+// is the wait for its election, or 0 if there was none.
+func (d seriesDriver) awaitSuccessor(ctx context.Context, leader string, patience time.Duration) (time.Duration, bool) {
+	env, began := d.stream.env, time.Now()
 	ctx, cancel := context.WithTimeout(ctx, seriesPatience)
 	defer cancel()
 	other := func(node string) bool { return node != leader }
 	for !slices.ContainsFunc(env.Observer.View(env.Cluster).Leaders, other) {
-		if !wait.Sleep(ctx, RetryInterval) {
-			return false
+		if !wait.Sleep(ctx, RetryInterval) || time.Since(began) > patience {
+			return 0, false
 		}
 	}
-	return env.Events.Await(ctx, env.Events.Snapshot(), fault.Trigger{Event: fault.WriteAcknowledged}) &&
-		wait.Sleep(ctx, seriesLoad)
+
+	elapsed := time.Since(began)
+	served := env.Events.Await(ctx, env.Events.Snapshot(), fault.Trigger{Event: fault.WriteAcknowledged})
+	return elapsed, served && wait.Sleep(ctx, seriesLoad)
 }
