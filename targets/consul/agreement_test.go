@@ -33,6 +33,7 @@ var (
 // sampleValues has values in JSON for the keys whose type does not say enough. The first is right.
 var sampleValues = map[string][]string{
 	"acl_datacenter":              {`"dc1"`},
+	"acl_enforce_version_8":       {`false`, `"false"`},
 	"addresses.http":              {`"127.0.0.1"`, `"localhost"`},
 	"advertise_addr":              {`"127.0.0.1"`, `"0.0.0.0"`, `"a.invalid"`},
 	"bootstrap":                   {`false`, `true`},

@@ -102,6 +102,16 @@ func TestMistakesInSettingsThatServersDoNotGet(t *testing.T) {
 	}
 }
 
+// Consul warns of these keys, whatever their values.
+func TestRetiredKeys(t *testing.T) {
+	for _, config := range []string{
+		`acl_enforce_version_8 = false`, `acl_enforce_version_8 = "false"`, `audit { sink "a" { name = "a" } }`,
+	} {
+		_, err := deployedWith(t, deploy.Options{}, config)
+		require.NoError(t, err, config)
+	}
+}
+
 func TestAllAddressesOfIPv6(t *testing.T) {
 	_, err := deployedWith(t, deploy.Options{}, `bind_addr = "[::]" client_addr = "[::]" addresses { http = "[::] ::1" }`)
 	require.NoError(t, err)

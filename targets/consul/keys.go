@@ -52,7 +52,7 @@ var plural = regexp.MustCompile(`^(?:(?:services?\.)?(check)s?|(service)s)\b`)
 func typeOf(path string) string {
 	path = plural.ReplaceAllString(path, "$1$2")
 	for at := path; at != ""; at = at[:max(0, strings.LastIndex(at, "."))] {
-		if keyTypes[at] == "open" && (at != path || at == "build_date") {
+		if keyTypes[at] == "any" || keyTypes[at] == "open" && at != path {
 			return "open"
 		}
 	}
