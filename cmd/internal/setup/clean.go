@@ -28,7 +28,7 @@ func CleanCommand(fleets map[string]provider.Entry) *cobra.Command {
 		Long: `Remove the containers, networks and volumes of runs that were killed (kill -9),
 and the node images of other sunder builds. Running tests are not touched. You
 rarely need this: a run cleans up when it ends, and a run in containers also
-cleans up before it starts.
+cleans up before it starts, except after runs with another cache directory.
 
 Also say how much room runs and built servers take, and how to free it.`,
 		Example: `  sunder clean`,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/harness/wait"
 )
 
@@ -33,8 +35,9 @@ type Cleaned struct {
 	Kept string
 }
 
-// clean removes the leftovers of dead runs. It leaves live runs alone.
-func (e *Engine) clean(ctx context.Context) ([]Cleaned, error) {
+// clean removes the leftovers of dead runs. It leaves live runs alone. Only if abandoned is set does it remove those of
+// runs whose lease is elsewhere; see [found.abandoned].
+func (e *Engine) clean(ctx context.Context, abandoned bool) ([]Cleaned, error) {
 	done, err := lockCleanUp(ctx)
 	if err != nil {
 		return nil, err
@@ -49,6 +52,9 @@ func (e *Engine) clean(ctx context.Context) ([]Cleaned, error) {
 	for _, lease := range slices.Sorted(maps.Keys(runs)) {
 		run := runs[lease]
 		c := Cleaned{Run: run.name, Kept: run.alive(lease)}
+		if abandoned && run.abandoned() {
+			c.Kept = ""
+		}
 		if c.Kept == "" {
 			removed, err := e.removeIn(ctx, cleanTimeout, lease)
 			if err != nil {
@@ -84,8 +90,48 @@ func (e *Engine) cleanLease(ctx context.Context, lease string) error {
 // cleanTimeout limits the clean-up of one dead run, because a new run waits for it.
 const cleanTimeout = 10 * time.Second
 
-// found is a run as its labels describe it.
-type found struct{ name, place string }
+// found is a run as its resources describe it.
+type found struct {
+	name, place string
+	newest      time.Time // when its last resource was created
+	// running says that a container runs or is paused. The other two are about the containers of nodes.
+	running, starting, exited bool
+}
+
+// longestSetUp is far more than a live run spends between two of its resources while no container runs.
+const longestSetUp = time.Hour
+
+// abandoned reports whether a run is dead although its lease is elsewhere, such as in the discarded home directory of a
+// CI job. An agent outlives every fault, and exits when its controller disconnects. So from the start of its first node
+// until it removes its resources, a live run has a container that runs.
+func (r found) abandoned() bool {
+	here, err := leasePlace()
+	if err != nil || r.place == here || r.running {
+		return false
+	}
+	return r.exited && !r.starting || time.Since(r.newest) > longestSetUp
+}
+
+// warnedOf has the leases of the abandoned runs that this process has reported. A suite prepares each of its runs.
+var warnedOf sync.Map
+
+// warnOfAbandoned reports the abandoned runs. They may be another user's, so only an explicit command removes them.
+func (e *Engine) warnOfAbandoned(ctx context.Context, w io.Writer) {
+	runs, _ := e.runs(ctx) // the clean-up before the launch reports the error
+	count := 0
+	for lease, run := range runs {
+		if !run.abandoned() {
+			continue
+		}
+		if _, warned := warnedOf.LoadOrStore(lease, true); !warned {
+			count++
+		}
+	}
+	if count > 0 {
+		fmt.Fprintf(w, "Warning: the engine has stopped containers, volumes or networks of %s with another cache "+
+			"directory. 'sunder clean' removes them.\n", prose.Count(count, "killed run"))
+	}
+}
 
 // alive returns the reason to leave a run alone, or "".
 func (r found) alive(lease string) string {
@@ -106,21 +152,43 @@ func (r found) alive(lease string) string {
 }
 
 // runs returns the runs that have containers, networks or volumes, by lease.
-func (e *Engine) runs(ctx context.Context) (map[string]found, error) {
-	runs := map[string]found{}
-	note := func(labels map[string]string) { runs[labels[labelLease]] = found{labels[labelRun], labels[labelPlace]} }
+func (e *Engine) runs(ctx context.Context) (map[string]*found, error) {
+	runs := map[string]*found{}
+	note := func(labels map[string]string, created time.Time) *found {
+		lease := labels[labelLease]
+		if runs[lease] == nil {
+			runs[lease] = &found{name: labels[labelRun], place: labels[labelPlace]}
+		}
+		if created.After(runs[lease].newest) {
+			runs[lease].newest = created
+		}
+		return runs[lease]
+	}
 	resources, err := e.resources(ctx, filters.Arg("label", labelLease))
 	if err != nil {
 		return nil, err
 	}
+
 	for _, c := range resources.containers {
-		note(c.Labels)
+		switch run := note(c.Labels, time.Unix(c.Created, 0)); {
+		case c.State != "created" && c.State != "exited":
+			run.running = true
+		case c.HostConfig.NetworkMode == "none": // the probe exits before any node exists
+		case c.State == "created":
+			run.starting = true
+		default:
+			run.exited = true
+		}
 	}
 	for _, n := range resources.networks {
-		note(n.Labels)
+		note(n.Labels, n.Created)
 	}
 	for _, v := range resources.volumes {
-		note(v.Labels)
+		created, err := time.Parse(time.RFC3339, v.CreatedAt)
+		if err != nil {
+			created = time.Now() // it may be new
+		}
+		note(v.Labels, created)
 	}
 	return runs, nil
 }

@@ -46,7 +46,7 @@ func clean(ctx context.Context) (removed []string, err error) {
 		return nil, err
 	}
 	defer engine.Close()
-	runs, err := engine.clean(ctx)
+	runs, err := engine.clean(ctx, true)
 	for _, r := range runs {
 		if r.Kept != "" {
 			removed = append(removed, fmt.Sprintf("kept     %s: %s", r.Run, r.Kept))
@@ -149,6 +149,7 @@ func (o *options) Prepare(ctx context.Context, c provider.Config) error {
 		return err
 	}
 	defer engine.Close()
+	engine.warnOfAbandoned(ctx, c.Say)
 	if _, err := o.servers(ctx, engine, c); err != nil {
 		return err
 	}
@@ -190,6 +191,7 @@ func (o *options) Open(ctx context.Context, c provider.Config) (_ node.Fleet, _ 
 			err = errors.Join(err, f.Close())
 		}
 	}()
+	engine.warnOfAbandoned(ctx, c.Say)
 	images, err := o.servers(ctx, engine, c)
 	if err != nil {
 		return nil, nil, err

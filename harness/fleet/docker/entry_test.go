@@ -3,9 +3,12 @@
 package docker
 
 import (
+	"crypto/rand"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -117,4 +120,56 @@ func TestPrepareGetsTheAgent(t *testing.T) {
 	t.Setenv("PATH", "")
 	err := new(options).Prepare(t.Context(), provider.Config{Target: target.Entry{Self: true}, Say: io.Discard})
 	require.ErrorContains(t, err, "need a static sunder")
+}
+
+// A run with another cache directory has no lease here, so only its containers show whether it lives.
+func TestAbandonedRuns(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes     []string // the states of their containers
+		age       time.Duration
+		abandoned bool
+	}{
+		"killed":                    {[]string{"exited", "exited"}, 0, true},
+		"killed during its set-up":  {[]string{"created"}, 2 * time.Hour, true},
+		"killed before any node":    {nil, 2 * time.Hour, true},
+		"between probe and nodes":   {nil, time.Minute, false},
+		"starting":                  {[]string{"exited", "created"}, 0, false},
+		"running for a long time":   {[]string{"exited", "running"}, 2 * time.Hour, false},
+		"with its container paused": {[]string{"exited", "paused"}, 2 * time.Hour, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFakeEngine(t, nativeInfo(t))
+			labels := object{labelRun: "night", labelLease: rand.Text(), labelPlace: "elsewhere"}
+			container := func(state, network string) object {
+				return object{
+					"Id": "c", "Labels": labels, "State": state, "Created": time.Now().Add(-c.age).Unix(),
+					"HostConfig": object{"NetworkMode": network},
+				}
+			}
+			containers := []object{container("exited", "none")}
+			for _, state := range c.nodes {
+				containers = append(containers, container(state, "bridge"))
+			}
+			f.on("GET /containers/json", containers)
+			f.on("DELETE /containers/c", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+				f.on("GET /containers/json", []object{})
+			}))
+			engine, err := Connect(t.Context())
+			require.NoError(t, err)
+			defer engine.Close()
+
+			var said strings.Builder
+			engine.warnOfAbandoned(t.Context(), &said)
+			engine.warnOfAbandoned(t.Context(), &said)
+			require.Equal(t, c.abandoned, strings.Count(said.String(), "'sunder clean' removes them") == 1, said.String())
+
+			byRun, err := engine.clean(t.Context(), false)
+			require.NoError(t, err)
+			require.NotEmpty(t, byRun[0].Kept)
+			byCommand, err := engine.clean(t.Context(), true)
+			require.NoError(t, err)
+			require.Equal(t, c.abandoned, byCommand[0].Containers == len(containers), byCommand[0].Kept)
+			require.Equal(t, c.abandoned, byCommand[0].Kept == "")
+		})
+	}
 }

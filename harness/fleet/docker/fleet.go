@@ -166,7 +166,7 @@ func (f *Fleet) Plan(ctx context.Context, nodes, ports []string) (err error) {
 	if len(ports) == 0 {
 		return errors.New("a node without ports cannot be reached")
 	}
-	if _, err := f.engine.clean(ctx); err != nil {
+	if _, err := f.engine.clean(ctx, false); err != nil {
 		slog.Warn("some leftovers of dead runs could not be removed; 'sunder clean' may help", "err", err) // not fatal
 	}
 	if err := f.prepare(ctx); err != nil {

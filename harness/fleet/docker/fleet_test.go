@@ -342,7 +342,7 @@ func TestCleanRemovesWhatDeadRunsLeft(t *testing.T) {
 	defer other.Close()
 	path := dead.lease.file.Name()
 	require.NoError(t, dead.lease.file.Close(), "as when its controller dies")
-	all, err := other.clean(t.Context())
+	all, err := other.clean(t.Context(), false)
 	require.NoError(t, err)
 	removed, kept := 0, 0
 	for _, c := range all {
