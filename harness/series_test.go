@@ -72,6 +72,16 @@ func TestASeriesGoesOnIfALeaderOutlastsItsHungDisk(t *testing.T) {
 	}
 }
 
+func TestASeriesHangsTheDiskOnceIfTheServerNeverSyncs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, results, err := run(t, t.Context(), newTest(t, harnesstest.New(harnesstest.Mistakes{NeverSyncs: true}), "failover"))
+		require.NoError(t, err)
+		require.Equal(t, checking.Valid, results["progress"].Verdict, results["progress"].Why)
+		require.Len(t, h.Notes().Faults, 16)
+		require.True(t, h.Notes().Faults[5].Nothing)
+	})
+}
+
 // disklessFake is a fleet and a target without simulated disks.
 type disklessFake struct{ *harnesstest.Fake }
 

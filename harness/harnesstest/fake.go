@@ -30,6 +30,7 @@ type Mistakes struct {
 	NewCounters bool // the counters of a cut link are reset at the second read
 	Inert       bool // no fault has any effect
 	NeverPauses bool // pausing a node fails with [node.ErrNoEffect]
+	NeverSyncs  bool // a slow disk has no effect
 	Meddled     bool // the fleet reports outside interference
 	StuckHeals  bool // healing a link fails
 	NoRecovery  bool // a node that was killed never answers again

@@ -200,7 +200,7 @@ func (n *fakeNode) LoseNames() (int, error) {
 func (n *fakeNode) SlowSyncs(by time.Duration) (felt <-chan struct{}) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
-	if n.fake.Mistakes.Inert {
+	if n.fake.Mistakes.Inert || n.fake.Mistakes.NeverSyncs {
 		return nil
 	}
 	n.slow = by > 0
