@@ -18,6 +18,7 @@ runs:
   - reproducer: docs/examples/reproducers/consul-late-confirmation.yaml
   - reproducer: docs/examples/reproducers/consul-late-renewal.yaml
   - reproducer: docs/examples/reproducers/consul-leftover-timer.yaml
+  - reproducer: docs/examples/reproducers/consul-raft-503.yaml
   - reproducer: docs/examples/reproducers/consul-raft-612.yaml
   - reproducer: docs/examples/reproducers/consul-raft-695.yaml
   - reproducer: docs/examples/reproducers/consul-raft-696.yaml

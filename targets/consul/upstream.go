@@ -54,6 +54,12 @@ var upstreamBugs = slices.Concat(libraries.HashicorpRaftBugs, []target.UpstreamB
 		LastSeen: lastSeen, MinNodes: 2, Signatures: []string{"linear/stale-read", "linear/reverted-value"},
 	},
 	{
+		// It is not narrow: any other outage exceeds the same threshold.
+		Ref: "hashicorp/raft#503", About: "a leader whose disk hangs is never replaced",
+		Link:     "docs/project/findings.md#a-leader-with-a-hung-disk-is-never-replaced",
+		LastSeen: lastSeen, MinNodes: 3, Signatures: []string{"threshold/exceeded-threshold/downtime"},
+	},
+	{
 		Ref: "consul/failed-transfer", About: "a new leader whose transfer fails refuses consistent reads for a minute",
 		Link:     "docs/project/findings.md#a-failed-transfer-costs-a-new-leader-a-minute",
 		LastSeen: lastSeen, MinNodes: 2,
