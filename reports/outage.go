@@ -21,7 +21,7 @@ func (r Run) outageLines(t history.Test) []Line {
 	}
 
 	clauses := []string{"longest " + a.Outage.Duration() + " without a successful write"}
-	if a.Outage.Fault != "" || a.Longest >= time.Second {
+	if a.Outage.Successor != "" || a.Longest >= time.Second { // a shorter one may be a slow write
 		clauses[0] += ", " + a.Outage.Cause() + readsServed(a.Outage)
 	}
 	clauses = append(clauses, leadershipIn(a, service.FirstLeader()), failoverTimes(service.Failovers()))

@@ -48,7 +48,7 @@ var remedies = map[Reason]string{
 	NotServing:       "look at the node logs; if the cluster is only slow, raise --recover-timeout or --op-timeout",
 	Undecided:        "look at the checker's result; if it ran out of time or memory, check again with higher limits",
 	StoppedAtFinding: "avoid the finding with another workload or release, and run without --fail-fast",
-	Outage:           "look at the outage in the report; to check the other properties too, let the run go on after it",
+	Outage:           "look at the outage in the report; for a verdict, add time, and faults that the cluster survives",
 	TestedTooLittle:  "use a longer run, more load, or a less busy machine",
 	BugMissed:        "use a longer run, or the bug's reproduction command",
 }
