@@ -19,7 +19,7 @@ type Partition struct {
 	From, To time.Duration
 	// Sides has the smallest side first.
 	Sides []Side
-	// Recovery is the time from the heal until all sides served again, or until the load ended.
+	// Recovery is the time from the heal until all sides served again, or until the next fault or the end of the load.
 	Recovery time.Duration
 }
 
@@ -152,7 +152,7 @@ func (d sideDescriber) servedAgain(nodes []string) string {
 	case healed == history.Never:
 		return "never healed"
 	case !ok:
-		return fmt.Sprintf("did not serve again in the %s of load after the heal", between(healed, served))
+		return fmt.Sprintf("did not serve again in the %s until the next fault or the end", between(healed, served))
 	case !d.service.Tried(nodes, healed, healed+time.Second):
 		return "no client tried to write at the heal"
 	case served-healed < liveness.MinOutage:

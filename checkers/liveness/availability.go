@@ -26,7 +26,8 @@ type Availability struct {
 	Members []MemberAvailability `json:"members,omitempty"`
 	// AfterFault is the time from a fault taking effect to the next acknowledged write. AfterHeal is the time from a heal
 	// until every member served again. NewLeader is the time from a fault taking effect until a node claims a new term. It
-	// counts only claims before the heal; see [Failover] for the failover time. All three omit periods that never ended.
+	// counts only claims before the heal; see [Failover] for the failover time. All three omit periods that never ended,
+	// and AfterHeal also those that lasted until the next fault.
 	AfterFault Distribution `json:"after_fault"`
 	AfterHeal  Distribution `json:"after_heal"`
 	NewLeader  Distribution `json:"new_leader"`
@@ -117,9 +118,9 @@ func (s *Service) availabilityOf(member string) MemberAvailability {
 // alone returns the parts of a member's outages in which it ran and reached a majority, and the cluster served.
 func (s *Service) alone(member string) (parts []gap) {
 	m := s.members[member]
-	explained := periodsWith(s.notes, s.load, func(t history.Impact, members []string) bool {
-		out := slices.Contains(t.Down, member) || slices.Contains(t.Stranded, member) || !slices.Contains(members, member)
-		return out || t.CutOff(member, members)
+	explained := periodsWith(s.notes, s.load, func(t history.Impact, at time.Duration) bool {
+		out := slices.Contains(t.Down, member) || slices.Contains(t.Stranded, member)
+		return out || !slices.Contains(s.notes.MembersAt(at), member) || t.CutOff(member, votersAt(s.notes, at))
 	})
 	for _, exit := range s.notes.Exits {
 		if exit.Node == member {

@@ -54,7 +54,7 @@ func (s *Service) FailoverSamples() (samples []FailoverSample) {
 	// A claim without a majority ends no failover.
 	leaders := slices.DeleteFunc(slices.Clone(s.leaders), func(l leaderChange) bool {
 		return slices.ContainsFunc(m.absences, func(a absence) bool {
-			return a.inForce < l.at && l.at < a.fault.Healing && a.impact.CutOff(l.node, m.notes.MembersAt(l.at))
+			return a.inForce < l.at && l.at < a.fault.Healing && a.impact.CutOff(l.node, votersAt(m.notes, l.at))
 		})
 	})
 	for i, leader := range leaders {
@@ -142,7 +142,7 @@ func (m failoverMeter) reign(leader, next leaderChange) (samples []FailoverSampl
 		}
 		s = m.endingAt(s, measured)
 		// A fault of the majority leaves no time for an election, unless the leader is still missing after the heal.
-		if s.Successor != "" || a.impact.Quorate(m.notes.MembersAt(a.from)) || s.Elapsed >= m.electionTimeout() {
+		if s.Successor != "" || a.impact.Quorate(votersAt(m.notes, a.from)) || s.Elapsed >= m.electionTimeout() {
 			samples = append(samples, s)
 		}
 	}
@@ -173,7 +173,7 @@ func (m failoverMeter) impactAt(at time.Duration) (all history.Impact) {
 
 func (m failoverMeter) gone(node string, at time.Duration) bool {
 	impact := m.impactAt(at)
-	return slices.Contains(impact.Down, node) || impact.CutOff(node, m.notes.MembersAt(at))
+	return slices.Contains(impact.Down, node) || impact.CutOff(node, votersAt(m.notes, at))
 }
 
 // removes reports whether an absence takes a node from the majority, alone or together with earlier ones.
@@ -246,13 +246,7 @@ func (m failoverMeter) handedOver(a absence, s FailoverSample, next leaderChange
 func (m failoverMeter) withoutQuorum(period interval) (sum time.Duration) {
 	times := m.changes(period)
 	for i := 1; i < len(times); i++ {
-		voters := m.notes.MembersAt(times[i-1])
-		for _, change := range m.notes.Voters {
-			if change.At <= times[i-1] {
-				voters = change.What.Nodes
-			}
-		}
-		if !m.impactAt(times[i-1]).Quorate(voters) {
+		if !m.impactAt(times[i-1]).Quorate(votersAt(m.notes, times[i-1])) {
 			sum += times[i] - times[i-1]
 		}
 	}

@@ -197,35 +197,41 @@ func (s *Service) causeOf(g gap, member string) (cause history.Fault, ok bool) {
 	return cause, true
 }
 
-// ServedAgain returns when some members had ended the outages that lasted beyond the heal of a fault, or that began
-// while another member was still returning. That is the heal itself if there were none. It reports false if the load
-// ended first.
+// ServedAgain returns when some members had ended the outages that lasted beyond the heal of a fault. That is the heal
+// itself if there were none. An outage of a second or more also counts if it began while another member was still
+// returning. If the next fault or the end of the load came first, ServedAgain returns that time and false.
 func (s *Service) ServedAgain(f history.Fault, members ...string) (at time.Duration, ok bool) {
-	returning := interval{f.Healed, f.Healed}
-	returning.to, _ = s.endOfOutages(returning, s.Members())
+	end := s.load.to
 	if later := s.faults[len(s.begunBy(f.Healed)):]; len(later) > 0 {
-		returning.to = max(f.Healed, min(returning.to, later[0].Began-maxSilence))
+		end = min(end, later[0].Began)
 	}
-	return s.endOfOutages(returning, members)
+	returned := s.endOfOutages(interval{f.Healed, f.Healed}, s.Members())
+	at = s.endOfOutages(interval{f.Healed, max(f.Healed, min(returned, end-maxSilence))}, members)
+	return max(f.Healed, min(at, end)), at < end
 }
 
-// endOfOutages returns when the outages of the cluster and of some members that overlap a period had ended, or else the
-// period's start. It reports false if the load ended first.
-func (s *Service) endOfOutages(period interval, members []string) (at time.Duration, ok bool) {
+// endOfOutages returns when the cluster and some members had ended the outages that lasted at the start of a period,
+// and the long ones that began in it. That is the period's start if there were none.
+func (s *Service) endOfOutages(period interval, members []string) time.Duration {
 	meters := []*meter{s.cluster}
 	for _, member := range members {
 		if s.anyMemberServes() {
 			meters = append(meters, s.members[member])
 		}
 	}
-	at, ok = period.from, period.from <= s.load.to
+	end := period.from
 	for _, m := range meters {
 		for _, g := range overlapping(m.outages, period) {
-			at = max(at, g.to)
-			ok = ok && !g.unfinished
+			switch {
+			case g.from > period.from && g.length() < maxSilence:
+			case g.unfinished:
+				end = max(end, s.load.to)
+			default:
+				end = max(end, g.to)
+			}
 		}
 	}
-	return at, ok
+	return end
 }
 
 // Settled returns until when the heal of a fault can cause an election. A member that returns can depose the leader as
@@ -234,8 +240,7 @@ func (s *Service) Settled(f history.Fault) time.Duration {
 	if f.Healed == history.Never {
 		return history.Never
 	}
-	served, _ := s.ServedAgain(f, s.Members()...)
-	return served + max(time.Second, 2*s.electionTimeout())
+	return s.endOfOutages(interval{f.Healed, f.Healed}, s.Members()) + max(time.Second, 2*s.electionTimeout())
 }
 
 // electionTimeout returns the target's election timeout, or a typical one.
@@ -252,7 +257,7 @@ func (s *Service) hitBy(f history.Fault) []string {
 	t, members := f.Impact, s.notes.MembersAt(f.Began)
 	hit := slices.Concat(t.Down, t.Stranded, t.Disk, t.Clock, t.Frozen, t.Version)
 	for _, member := range members {
-		if len(t.Cut) > 0 && t.CutOff(member, members) {
+		if len(t.Cut) > 0 && t.CutOff(member, votersAt(s.notes, f.Began)) {
 			hit = append(hit, member)
 		}
 	}

@@ -17,14 +17,14 @@ func (i interval) length() time.Duration { return i.to - i.from }
 // whose two-way links connect it to a majority, itself included. A link that loses packets counts as cut, because it is
 // not known how much gets through.
 func reachable(notes *history.Notes, span interval) []interval {
-	return periodsWith(notes, span, func(t history.Impact, members []string) bool {
+	return periodsWith(notes, span, func(t history.Impact, at time.Duration) bool {
 		t.Cut = slices.Concat(t.Cut, t.Lossy)
-		return t.Served(members)
+		return t.Served(notes.MembersAt(at))
 	})
 }
 
 // periodsWith returns the parts of a span in which the combined impact of the active faults meets a condition.
-func periodsWith(notes *history.Notes, span interval, holds func(t history.Impact, members []string) bool) []interval {
+func periodsWith(notes *history.Notes, span interval, holds func(t history.Impact, at time.Duration) bool) []interval {
 	times := []time.Duration{span.from, span.to}
 	add := func(t time.Duration) {
 		if t > span.from && t < span.to {
@@ -35,7 +35,7 @@ func periodsWith(notes *history.Notes, span interval, holds func(t history.Impac
 		add(f.Began)
 		add(f.Healed)
 	}
-	for _, m := range notes.Memberships {
+	for _, m := range slices.Concat(notes.Memberships, notes.Voters) {
 		add(m.At)
 	}
 	slices.Sort(times)
@@ -54,11 +54,21 @@ func periodsWith(notes *history.Notes, span interval, holds func(t history.Impac
 		for _, f := range active {
 			all = all.And(f.Impact)
 		}
-		if holds(all, notes.MembersAt(part.from)) {
+		if holds(all, part.from) {
 			parts = append(parts, part)
 		}
 	}
 	return merged(parts)
+}
+
+// votersAt returns the members of which a quorum needs a majority. A cluster may take a vote away by itself.
+func votersAt(notes *history.Notes, at time.Duration) []string {
+	for _, change := range slices.Backward(notes.Voters) {
+		if change.At <= at {
+			return change.What.Nodes
+		}
+	}
+	return notes.MembersAt(at)
 }
 
 // merged returns the union of intervals, sorted.

@@ -254,6 +254,21 @@ func TestIncidents(t *testing.T) {
 	}
 }
 
+// The cluster has taken the votes of n2 and n3, so n1 needs neither.
+func TestAMajorityIsOneOfTheVoters(t *testing.T) {
+	const cut = `{"cut":[{"from":"n1","to":"n2"},{"from":"n1","to":"n3"}]}`
+	h := simulation{
+		length: 20_000, faults: []simulatedFault{{"partition", 2000, 9000, cut}}, serves: out(2000, 9000, "n2", "n3"),
+	}.history(t)
+	h.Notes().Voters = []history.Observed[history.Members]{{What: history.Members{Nodes: []string{"n1"}}}}
+	service := Measure(h)
+	require.Empty(t, service.FailoverSamples())
+	for _, m := range service.Availability().Members[1:] {
+		require.Zero(t, m.Alone, m.Node)
+		require.Equal(t, "during partition of n2 and n3", m.Longest.Cause())
+	}
+}
+
 func TestAStalledLeaderKeepsNoThreshold(t *testing.T) {
 	h := simulation{
 		length: 30_000, leaders: map[int]string{3500: "n2"},

@@ -343,7 +343,7 @@ func (v observed) recovery() (answer, bool) {
 			prose.Count(s.N, "heal"), milli(s.Median), milli(s.Most))
 	}
 	if a.Look {
-		a.Answer += fmt.Sprintf("After %s, the load ended first.", prose.Count(heals-s.N, "heal"))
+		a.Answer += fmt.Sprintf("After %s, the next fault or the end of the load came first.", prose.Count(heals-s.N, "heal"))
 	}
 	a.Answer = strings.TrimSpace(a.Answer)
 	return a, heals > 0
