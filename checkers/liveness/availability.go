@@ -133,7 +133,10 @@ func (s *Service) alone(member string) (parts []gap) {
 
 	for _, g := range m.outages {
 		for _, part := range without(g.interval, explained) {
-			parts = append(parts, gap{part, min(max(g.tried, part.from), part.to), g.unfinished && part.to == g.to})
+			parts = append(parts, gap{
+				interval: part, tried: min(max(g.tried, part.from), part.to), unfinished: g.unfinished && part.to == g.to,
+				isOutage: true,
+			})
 		}
 	}
 	return parts

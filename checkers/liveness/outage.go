@@ -32,7 +32,7 @@ type Outage struct {
 	Successor string `json:"successor,omitempty"`
 }
 
-// MinOutage is the shortest wait that counts as an outage, and not as the latency of a write.
+// MinOutage is the shortest outage. Without a failed call, it is a second, or the election timeout if that is less.
 const MinOutage = 100 * time.Millisecond
 
 // To returns the end of the outage.
@@ -96,8 +96,6 @@ func (s *Service) Outages(member string, n int) (all []Outage) {
 	return all
 }
 
-func (g gap) isOutage() bool { return g.to-g.tried >= MinOutage }
-
 // periodsOf returns the intervals of some gaps.
 func periodsOf(gaps []gap) (periods []interval) {
 	for _, g := range gaps {
@@ -117,7 +115,7 @@ func (m *meter) worst() gap {
 // describe adds to a gap of a member, or of the cluster, what happened around it.
 func (s *Service) describe(member string, g gap) Outage {
 	o := Outage{From: g.from, Length: g.length(), Unfinished: g.unfinished}
-	if !g.isOutage() {
+	if !g.isOutage {
 		return o
 	}
 	// The reads in flight as the outage begins or ends say nothing about it.

@@ -38,17 +38,20 @@ type gap struct {
 	tried time.Duration
 	// unfinished says that no write followed it under load.
 	unfinished bool
+	// isOutage says that it was more than the latency of a write.
+	isOutage bool
 }
 
 // A meter measures one member, or the cluster.
 type meter struct {
-	// writes and reads are the sorted times of acknowledged writes, and of other answers.
-	writes, reads []time.Duration
+	// writes, reads and failures are the sorted times of acknowledged writes, of other answers, and of the starts of
+	// calls that failed.
+	writes, reads, failures []time.Duration
 	// waits are the disjoint periods in which some client was trying. A call that begins until patience continues the
 	// last one, and one that begins until failing follows a failure.
 	waits             []interval
 	patience, failing time.Duration
-	// gaps are sorted and disjoint, and outages are those in which a client waited for long enough.
+	// gaps are sorted and disjoint, and outages are some of them.
 	gaps, outages []gap
 }
 
@@ -87,6 +90,7 @@ func Measure(h *history.History) *Service {
 	pauses := s.pauses()
 	for _, m := range meters {
 		m.findGaps(s.load, pauses)
+		m.findOutages(min(time.Second, s.electionTimeout()))
 	}
 	return s
 }
@@ -170,6 +174,7 @@ func (m *meter) add(c history.Call, returned time.Duration, isWrite bool) {
 			patience = min(patience, following(m.reads, returned))
 		}
 		m.failing = max(m.failing, patience)
+		m.failures = append(m.failures, c.Begin())
 	case isWrite && c.Kind() == history.OK:
 	case took < MinOutage || took < maxSilence && c.Begin() > m.failing: // a slow read alone is no sign of an outage
 		return
@@ -211,15 +216,23 @@ func (m *meter) findGaps(load interval, pauses []interval) {
 				part.to = min(part.to, m.writes[next])
 			}
 			for _, p := range without(part, pauses) {
-				m.gaps = append(m.gaps, gap{p, min(max(wait.from, p.from), p.to), next == len(m.writes)})
+				m.gaps = append(m.gaps, gap{
+					interval: p, tried: min(max(wait.from, p.from), p.to), unfinished: next == len(m.writes),
+				})
 			}
 			from = part.to
 		}
 		covered = wait.to
 	}
-	for _, g := range m.gaps {
-		if g.isOutage() {
-			m.outages = append(m.outages, g)
+}
+
+// findOutages marks the gaps in which a call failed, or in which clients waited for long.
+func (m *meter) findOutages(long time.Duration) {
+	for i, g := range m.gaps {
+		waited := g.to - g.tried
+		if waited >= MinOutage && (waited >= long || following(m.failures, g.from-MinOutage) < g.to) {
+			m.gaps[i].isOutage = true
+			m.outages = append(m.outages, m.gaps[i])
 		}
 	}
 }

@@ -118,7 +118,7 @@ func TestMembersAgreeWithTheirCalls(t *testing.T) {
 			slices.Sort(times)
 			for i := 1; i < len(times); i++ {
 				longest = max(longest, times[i]-times[i-1])
-				if times[i]-times[i-1] > 200*time.Millisecond {
+				if times[i]-times[i-1] > time.Second {
 					total += times[i] - times[i-1]
 				}
 			}
@@ -208,7 +208,7 @@ func TestIncidents(t *testing.T) {
 				faults: []simulatedFault{{"move-leader", 2000, 2200, `{"transfer":true}`}}, serves: out(2000, 2300),
 				leaders: map[int]string{2200: "n2"},
 			},
-			"0s during move-leader; the leader changed from n1 to n2", "", "",
+			"", "", "",
 		},
 		"a full quota stops no leader": {
 			simulation{faults: []simulatedFault{{"quota", 2000, 6000, `{"read_only":true}`}}, serves: out(2000, 6000)},
@@ -237,7 +237,7 @@ func TestIncidents(t *testing.T) {
 				seconds := func(d time.Duration) time.Duration { return (d - 200*time.Millisecond).Round(time.Second) }
 				a := service.Availability()
 				var outage, alone, failovers string
-				if a.Longest > 2*MinOutage {
+				if a.Longest > time.Second {
 					outage = fmt.Sprintf("%s %s; %s", seconds(a.Longest), a.Outage.Cause(), a.Outage.Leadership())
 				}
 				for _, m := range a.Members {
