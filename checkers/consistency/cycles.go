@@ -111,11 +111,14 @@ func anomalyResult(h *history.History, txns *serial.Transactions, f *serial.Find
 		}
 		r.Attach = checking.Attach(KindCycle, c)
 	}
-	last := 0 // the transaction whose completion made the violation certain
+	last := 0 // unless a read is refuted, the transaction whose completion made the violation certain
 	for i, o := range t.Ops {
 		if o.Return != history.Never && (t.Ops[last].Return == history.Never || o.Return > t.Ops[last].Return) {
 			last = i
 		}
+	}
+	if i := slices.Index(shown, f.Culprit); i >= 0 {
+		last = i
 	}
 	a := *t.Anomaly
 	if reader, ok := staleReader(f); ok {

@@ -29,6 +29,13 @@ func TestCycles(t *testing.T) {
 			checking.Invalid, "stale-read n1@1 !n1@5; G-single-realtime",
 		},
 		{
+			"a stale read around a correct one", []checktest.Call{
+				checktest.Txn(`[["w",7,4]]`, `[["w",7,4]]`, 1, 2), checktest.Txn(`[["w",7,6]]`, `[["w",7,6]]`, 3, 4),
+				checktest.Txn(`[["r",7,null]]`, `[["r",7,4]]`, 5, 8), checktest.Txn(`[["r",7,null]]`, `[["r",7,6]]`, 6, 7),
+			},
+			checking.Invalid, "stale-read n1@2 n1@4 !n1@8",
+		},
+		{
 			"write skew", []checktest.Call{
 				checktest.Txn(`[["r",1,null],["append",2,8]]`, `[["r",1,[]],["append",2,8]]`, 0, 9),
 				checktest.Txn(`[["r",2,null],["append",1,7]]`, `[["r",2,[]],["append",1,7]]`, 0, 9),

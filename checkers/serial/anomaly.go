@@ -1,5 +1,7 @@
 package serial
 
+import "slices"
+
 // Anomaly is a kind of violation. The definitions are Adya's and Elle's.
 type Anomaly string
 
@@ -58,6 +60,14 @@ type Finding struct {
 	Violates []Model
 	// Witnesses are transactions outside Txns that establish the order of two versions.
 	Witnesses []int
+	// Culprit is the transaction among Txns and Witnesses whose read contradicts the times of the writes, or -1.
+	Culprit int
+}
+
+func (f *Finding) addWitness(n int32) {
+	if !slices.Contains(f.Txns, int(n)) && !slices.Contains(f.Witnesses, int(n)) {
+		f.Witnesses = append(f.Witnesses, int(n))
+	}
 }
 
 // Edge says that a transaction precedes another one, and why.
@@ -70,7 +80,7 @@ type Edge struct {
 
 // newFinding returns a finding that violates all models that imply l.
 func newFinding(a Anomaly, l level, why string, txns ...int32) *Finding {
-	f := &Finding{Anomaly: a, Name: string(a), Why: why, Violates: l.models()}
+	f := &Finding{Anomaly: a, Name: string(a), Why: why, Violates: l.models(), Culprit: none}
 	for i, n := range txns {
 		if i == 0 || n != txns[i-1] {
 			f.Txns = append(f.Txns, int(n))

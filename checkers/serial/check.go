@@ -38,10 +38,16 @@ func Check(ctx context.Context, t *Transactions) (*Finding, error) {
 	if !a.budget.Reserve(t.loaded + len(t.All) + len(t.versions)*bytesPerVersion + len(t.keys)*bytesPerKey) {
 		return nil, a.budget.Err()
 	}
-	if f := a.check(); f != nil {
-		return f, nil
+	f := a.check()
+	if f == nil {
+		return nil, a.budget.Err()
 	}
-	return nil, a.budget.Err()
+	if f.Anomaly == IncompatibleOrder { // either of its two reads may be the wrong one
+		if times := a.newWriteTimes(); times != nil {
+			times.blame(f)
+		}
+	}
+	return f, nil
 }
 
 func (a *analysis) check() *Finding {
@@ -76,7 +82,7 @@ func (a *analysis) check() *Finding {
 		}
 		if cyclic && a.level.implies(step.cycles) {
 			if cycle := a.shortCycle(a.view(step.cycles)); cycle != nil {
-				return a.explain(cycle)
+				return a.explainCycle(cycle)
 			}
 		}
 	}

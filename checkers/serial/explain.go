@@ -95,12 +95,7 @@ func (a *analysis) inference(s step, f *Finding) string {
 	if source == none {
 		source = a.firstOp(s.from, k).version
 	}
-	witness := func(n int32) {
-		if !slices.Contains(f.Txns, int(n)) && !slices.Contains(f.Witnesses, int(n)) {
-			f.Witnesses = append(f.Witnesses, int(n))
-		}
-	}
-	witness(a.versions[source].writer)
+	f.addWitness(a.versions[source].writer)
 	if s.kind&byChain != 0 {
 		return fmt.Sprintf("%s derives from the initial value through transactions that read the key before they wrote it",
 			a.versionText(source))
@@ -108,15 +103,15 @@ func (a *analysis) inference(s step, f *Finding) string {
 	if s.kind&byRead != 0 {
 		r := a.readOrders[chainPair{a.chainOf[source], a.chainOf[s.version]}]
 		writer := a.versions[r.version].writer
-		witness(writer)
-		witness(r.reader)
+		f.addWitness(writer)
+		f.addWitness(r.reader)
 		return fmt.Sprintf("%[1]s precedes %[2]s, because a transaction that wrote or read %[2]s also read key %[3]s from "+
 			"the writer of %[1]s", a.versionText(a.finalWrite(writer, k)), a.versionText(a.firstOp(r.reader, k).version),
 			a.keyText(a.versions[r.version].key))
 	}
 	earlier, later := &a.chains[a.chainOf[source]], &a.chains[a.chainOf[s.version]]
-	witness(earlier.earliest)
-	witness(later.latest)
+	f.addWitness(earlier.earliest)
+	f.addWitness(later.latest)
 	return fmt.Sprintf("%s was there by %.3f s, and %s at %.3f s or later",
 		a.versionText(a.firstOp(earlier.earliest, k).version), a.firstEnd(earlier).Seconds(),
 		a.versionText(a.firstOp(later.latest, k).version), a.lastBegin(later).Seconds())
