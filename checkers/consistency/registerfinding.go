@@ -58,16 +58,17 @@ func (k *keyHistory) recorded(h *history.History) classify.Key {
 // registerViolation is a key that is not linearizable, with its proof and the class of its anomaly.
 type registerViolation struct {
 	classify.Result
-	h    *history.History
-	key  *keyHistory
-	line checking.Timeline
+	h     *history.History
+	key   *keyHistory
+	proof register.Proof
+	line  checking.Timeline
 }
 
 // newRegisterViolation classifies a proof, which the timeline shows.
 func newRegisterViolation(
 	h *history.History, k *keyHistory, p register.Proof, line checking.Timeline,
 ) registerViolation {
-	v := registerViolation{h: h, key: k, line: line}
+	v := registerViolation{h: h, key: k, proof: p, line: line}
 	if line.Left == 0 { // otherwise the report could name operations that it does not show
 		ordered := slices.ContainsFunc(line.Ops, func(o checking.TimelineOp) bool { return o.Order > 0 })
 		v.Result = classify.Of(k.recorded(h), p, ordered)

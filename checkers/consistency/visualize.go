@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"html"
 	"math"
 	"slices"
 	"strings"
@@ -29,48 +28,92 @@ const (
 	maxListed = 20
 )
 
-// Visualize returns Porcupine's visualization of a register as an HTML page. The note, which is also on the page, gives
-// the verdict and says what was left out. If key is nil, Visualize chooses the only key, or the first that is not
-// linearizable.
-func Visualize(
-	ctx context.Context, h *history.History, key *string, o checking.Options,
-) (page, note string, err error) {
+// A Request says what [Visualize] shows.
+type Request struct {
+	// Key names the register. If it is nil, that is the first key that is not linearizable, with those of Stories
+	// first, or else the only key.
+	Key *string
+	// Stories are the violations that a report explains, the worst first.
+	Stories []Story
+	// Remarks are sentences about the whole history.
+	Remarks []string
+	// Spans are drawn below the calls with which they overlap.
+	Spans []Span
+}
+
+// A Story is the explanation of a violation.
+type Story struct {
+	Headline string
+	// Events are the indices of the events that it mentions. Those of calls are their invocations.
+	Events []int
+	// Culprit is the call that it blames, or -1.
+	Culprit int
+}
+
+// A Span is a period of a history, such as a fault.
+type Span struct {
+	Row, Text string // plain text
+	Colour    string // of CSS
+	From, To  time.Duration
+	// Event is the index of the event with which it began, or -1. A story that mentions it shows it in any window.
+	Event int
+}
+
+// A Visualization is Porcupine's page for one key.
+type Visualization struct {
+	HTML, Key string
+	// Note is also on the page. It has the verdict, the wrong call, what was left out, and the remarks.
+	Note string
+}
+
+// Visualize returns Porcupine's visualization of a register.
+func Visualize(ctx context.Context, h *history.History, r Request, o checking.Options) (Visualization, error) {
 	l := linear{Options: o.WithDefaults()}
 	l.CrossCheck = true // keeps the legal order
 	ctx, stop := context.WithTimeout(ctx, l.Time)
 	defer stop()
 
+	var candidates []*string
+	for _, s := range r.Stories {
+		if r.Key == nil && s.Culprit >= 0 {
+			candidates = append(candidates, new(h.Call(s.Culprit).Key()))
+		}
+	}
 	var names []string
 	var unreadable error
-	for _, view := range h.ByWorkload() {
-		keys, err := registers(view, l.Initial, modelRegister)
-		unreadable = cmp.Or(unreadable, err) // as expected of a workload with another data type
-		for _, k := range keys {
-			names = append(names, k.name)
-		}
+	for _, key := range append(candidates, r.Key) {
+		names = nil
+		for _, view := range h.ByWorkload() {
+			keys, err := registers(view, l.Initial, modelRegister)
+			unreadable = cmp.Or(unreadable, err) // as expected of a workload with another data type
+			for _, k := range keys {
+				names = append(names, k.name)
+			}
 
-		keys = slices.DeleteFunc(keys, func(k *keyHistory) bool { return key != nil && k.name != *key })
-		if len(keys) == 0 {
-			continue
-		}
-		w := newWitness(view, history.ValueOf(l.Initial))
-		for i, d := range l.decide(ctx, keys, w) {
-			if key != nil || d.Result == porcupine.Illegal {
-				return l.visualize(ctx, w, keys[i], d)
+			keys = slices.DeleteFunc(keys, func(k *keyHistory) bool { return key != nil && k.name != *key })
+			if len(keys) == 0 {
+				continue
+			}
+			w := newWitness(view, history.ValueOf(l.Initial))
+			for i, d := range l.decide(ctx, keys, w) {
+				if r.Key != nil || d.Result == porcupine.Illegal {
+					return l.visualize(ctx, w, keys[i], d, r)
+				}
 			}
 		}
 	}
 
 	switch {
 	case len(names) == 0:
-		return "", "", errors.Join(errors.New("the history has no operations on registers"), unreadable)
-	case key != nil:
-		return "", "", fmt.Errorf("%s is not a register of the history; choose from %s",
-			prose.Key(*key), listKeys(names))
+		return Visualization{}, errors.Join(errors.New("the history has no operations on registers"), unreadable)
+	case r.Key != nil:
+		return Visualization{}, fmt.Errorf("%s is not a register of the history; choose from %s",
+			prose.Key(*r.Key), listKeys(names))
 	case len(names) == 1:
-		return Visualize(ctx, h, &names[0], o)
+		r.Key = &names[0]
+		return Visualize(ctx, h, r, o)
 	}
-	return "", "", fmt.Errorf("no key was rejected, so choose one with --key: %s", listKeys(names))
+	return Visualization{}, fmt.Errorf("no key was rejected, so choose one with --key: %s", listKeys(names))
 }
 
 func listKeys(names []string) string {
@@ -94,21 +137,29 @@ type excerpt struct {
 // visualize draws the first excerpt on which Porcupine reaches the verdict of the whole key. A window may be too hard
 // for it, or may lack a part of the violation. The second excerpt is the engine's evidence.
 func (l linear) visualize(
-	ctx context.Context, w *witness, k *keyHistory, d register.Decision,
-) (page, note string, err error) {
+	ctx context.Context, w *witness, k *keyHistory, d register.Decision, r Request,
+) (Visualization, error) {
+	p := picture{h: w.h, key: k, Request: r, story: Story{Culprit: -1}}
 	var excerpts []excerpt
-	verdict := "is linearizable"
 	switch d.Result {
 	case porcupine.Illegal:
-		verdict = "is NOT linearizable"
-		proof := l.prove(ctx, k, d, register.Limits{Configs: firstConfigs, Memory: int64(l.Memory)})
-		culprit := slices.IndexFunc(k.ops, func(o register.Op) bool { return o.ID == proof.Last })
-		excerpts = []excerpt{w.window(k.ops, culprit), {proof.Ops, w.weakened(proof.Ops),
-			"They prove the violation. The others, and the later responses, are left out."}}
+		p.verdict = "is NOT linearizable"
+		limits := register.Limits{Configs: firstConfigs, Memory: int64(l.Memory)}
+		proof := l.prove(ctx, k, d, limits)
+		v := newRegisterViolation(w.h, k, proof, newTimeline(ctx, w.h, k, d, proof))
+		v = l.clarify(ctx, w, v, d, limits)
+		p.explain(v)
+		window := w.window(k.ops, slices.IndexFunc(k.ops, func(o register.Op) bool { return o.ID == v.proof.Last }))
+		if !slices.ContainsFunc(v.proof.Ops, func(o register.Op) bool { return !window.has(int(o.ID)) }) {
+			excerpts = append(excerpts, window)
+		}
+		excerpts = append(excerpts, excerpt{v.proof.Ops, w.weakened(v.proof.Ops),
+			"They prove the violation. The others, and the later responses, are left out."})
 	case porcupine.Ok:
+		p.verdict = "is linearizable"
 		excerpts = []excerpt{w.window(k.ops, 0), w.startOfOrder(k, d.Order)}
 	default:
-		verdict = "is undecided (" + d.Why + ")"
+		p.verdict = "is undecided (" + d.Why + ")"
 		excerpts = []excerpt{w.window(k.ops, 0)}
 	}
 
@@ -117,19 +168,23 @@ func (l linear) visualize(
 			continue
 		}
 		var out strings.Builder
-		result, err := w.register.Visualize(ctx, &out, e.steps, windowStates, w.labels(e.ops), valueText)
+		labels, annotations, note := p.describe(e)
+		result, err := w.register.Visualize(ctx, &out, e.steps, windowStates, labels, annotations, valueText)
 		if err != nil {
-			return "", "", err
+			return Visualization{}, err
 		}
 		if result == porcupine.Unknown || d.Result != porcupine.Unknown && result != d.Result {
 			continue
 		}
-		note = strings.TrimSpace(fmt.Sprintf("The history of %s %s. Porcupine shows %d of its %s. %s",
-			prose.Key(k.name), verdict, len(e.ops), prose.Count(len(k.ops), "operation"), e.about))
-		return withNote(out.String(), note), note, nil
+		return Visualization{withNote(out.String(), note), k.name, strings.Join(note, "\n")}, nil
 	}
-	return "", "", fmt.Errorf("the history of %s %s, but Porcupine cannot show that within its limits",
-		prose.Key(k.name), verdict)
+	return Visualization{}, fmt.Errorf("the history of %s %s, but Porcupine cannot show that within its limits",
+		prose.Key(k.name), p.verdict)
+}
+
+// has reports whether the excerpt has the call with an index.
+func (e excerpt) has(index int) bool {
+	return slices.ContainsFunc(e.ops, func(o register.Op) bool { return int(o.ID) == index })
 }
 
 // window returns the operations around ops[at], or all if they are few.
@@ -185,30 +240,4 @@ func (w *witness) startOfOrder(k *keyHistory, order []uint32) excerpt {
 		"indeterminate calls that it does not need. To guide Porcupine, some calls begin later than recorded."}
 }
 
-// labels describes operations, and gives each process a row.
-func (w *witness) labels(ops []register.Op) (all []referee.Label) {
-	rows := map[int]int{}
-	for _, o := range ops {
-		whole := w.h.Op(int(o.ID))
-		if _, ok := rows[whole.Call.Process]; !ok {
-			rows[whole.Call.Process] = len(rows)
-		}
-		text := describeWeakened(whole, o)
-		if o.Return == register.Never {
-			text += " (indeterminate)"
-		}
-		op := checking.NewTimelineOp(whole, text)
-		tooltip := fmt.Sprintf("event %d, process %s%s", op.Index, op.Client(), prose.IfSet(" at %s", op.Node))
-		all = append(all, referee.Label{Row: rows[op.Process], Text: text, Tooltip: prose.Printable(tooltip)})
-	}
-	return all
-}
-
 func valueText(v history.Value) string { return formatValue(string(v.Text())) }
-
-// withNote adds a paragraph between the legend and the drawing of Porcupine's page.
-func withNote(page, note string) string {
-	const drawing = `<div id="canvas">`
-	paragraph := `<p id="note" style="margin: 45px 10px -25px">` + html.EscapeString(note)
-	return strings.Replace(page, drawing, paragraph+"</p>"+drawing, 1)
-}

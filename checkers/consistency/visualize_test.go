@@ -1,9 +1,11 @@
 package consistency
 
 import (
+	"html"
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/anishathalye/porcupine"
@@ -52,6 +54,15 @@ func TestVisualize(t *testing.T) {
 			checktest.Read("k", strconv.Itoa(i), 2000-2*i, 2001-2*i))
 	}
 	few := slices.Concat(crowd[:100], []checktest.Call{checktest.Read("k", "777", 3000, 3001)})
+	failed := func(value, at int) checktest.Call {
+		c := checktest.Write("k", value, at, at+1)
+		c.Kind = history.Fail
+		return c
+	}
+	var refused []checktest.Call
+	for i := 1; i <= 100; i++ {
+		refused = append(refused, failed(i, 2*i))
+	}
 
 	for _, tt := range []struct {
 		name             string
@@ -72,20 +83,39 @@ func TestVisualize(t *testing.T) {
 			name: "long and invalid", calls: append(slices.Clone(long), checktest.Read("k", "777", 15000, 15001)),
 			note: `NOT linearizable.* \d{3} of its .* window is from 1[12]\.\d+ s to 1[56]\.`, shows: `read -\u003e 777`,
 		},
+		{
+			name: "the first call is wrong", calls: legal("a")[1:], shows: `"Tag":"wrong call"`,
+			note: `The wrong call is read -> 1 \(event 0, .* which no operation wrote`,
+		},
+		{
+			name: "a failed write was read", calls: append([]checktest.Call{failed(7, 0)}, checktest.Read("k", "7", 2, 3)),
+			note: `(?s)1 of its 1 operation.*Not counted: 1 call.*In grey.*: 1 call`, shows: "write 7 (failed)",
+		},
+		{
+			name: "among many failed writes", calls: append(refused, checktest.Read("k", "1", 500, 501)),
+			note: `(?s)Not counted: 100 calls.*In grey.*: 20 calls`, shows: "write 1 (failed)",
+		},
+		{
+			name: "the write is before the window", note: "NOT linearizable.* prove the violation", shows: `"write 777"`,
+			calls: slices.Concat([]checktest.Call{checktest.Write("k", 777, 0, 1)}, long,
+				[]checktest.Call{checktest.Read("k", "777", 15000, 15001)}),
+		},
 		{name: "hard and valid", calls: crowd, note: "is linearizable.* 300 of its 300 .* legal order"},
 		{name: "hard and invalid", calls: few, note: "NOT linearizable.* prove the violation", shows: `\u003e 777`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			options := checking.Options{Initial: []byte(tt.initial)}
-			page, note, err := Visualize(t.Context(), checktest.HistoryOf(t, tt.calls...), tt.key, options)
+			v, err := Visualize(t.Context(), checktest.HistoryOf(t, tt.calls...), Request{Key: tt.key}, options)
 			if tt.err != "" {
 				require.ErrorContains(t, err, tt.err)
 				return
 			}
 			require.NoError(t, err)
-			require.Regexp(t, tt.note, note)
-			require.Contains(t, page, note)
-			require.Contains(t, page, tt.shows)
+			require.Regexp(t, tt.note, v.Note)
+			for line := range strings.SplitSeq(v.Note, "\n") {
+				require.Contains(t, v.HTML, html.EscapeString(line))
+			}
+			require.Contains(t, v.HTML, tt.shows)
 		})
 	}
 }

@@ -157,7 +157,7 @@ func (a app) commandGroups() []cmdline.Group {
 			newCheckCommand(a), newReportCommand(a), newServeCommand(),
 			// A stranger's directory may have a file of defaults, which would otherwise permit its own programs.
 			cmdline.WithoutDefaults(newShrinkCommand(a)), cmdline.WithoutDefaults(newRepeatCommand(a)),
-			newCompareCommand(a), newExportCommand(), newMergeCommand(a), a.scoreFlags().Command(),
+			newCompareCommand(a), newExportCommand(a), newMergeCommand(a), a.scoreFlags().Command(),
 		}},
 		{Title: "Set up this machine", Commands: []*cobra.Command{
 			newDoctorCommand(a), setup.BuildCommand(a.targets()), setup.ImagesCommand(a.targets()),

@@ -9,8 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/sunder-dev/sunder/checkers"
 	"github.com/sunder-dev/sunder/checkers/checking"
-	"github.com/sunder-dev/sunder/checkers/consistency"
+	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/console"
 	"github.com/sunder-dev/sunder/cmd/internal/input"
@@ -18,9 +19,10 @@ import (
 	"github.com/sunder-dev/sunder/harness/foreign"
 	"github.com/sunder-dev/sunder/harness/history"
 	"github.com/sunder-dev/sunder/harness/history/jepsen"
+	"github.com/sunder-dev/sunder/reports/page"
 )
 
-func newExportCommand() *cobra.Command {
+func newExportCommand(a app) *cobra.Command {
 	var key, out, workload, format, initial string
 	cmd := &cobra.Command{
 		Use:   "export DIR|FILE",
@@ -34,8 +36,9 @@ which only sunder and checkers built on jepsen.independent understand.
 Transactions need no --key.
 
 With --format porcupine, write Porcupine's visualization of one register as an
-HTML page. Without --key, it shows the first key that is not linearizable. A
-long history is cut to a window, and the page says what was left out.`,
+HTML page. Without --key, it shows the key of the violation that 'sunder check'
+explains, with the wrong call, the faults and the leaders. A long history is cut
+to a window, and the page says what was left out.`,
 		Example: `  sunder export runs/latest --key r1.0 -o history.edn
   elle-cli --model cas-register history.edn
   sunder export runs/latest --format porcupine -o key.html`,
@@ -64,7 +67,7 @@ long history is cut to a window, and the page says what was left out.`,
 
 			write := func(w io.Writer) error { return writeEDN(cmd, w, h, only) }
 			if format == "porcupine" {
-				write = func(w io.Writer) error { return writePorcupine(cmd, w, h, only, initial) }
+				write = func(w io.Writer) error { return a.writePorcupine(cmd, w, h, only, initial) }
 			}
 			if out == "" {
 				if err := write(cmd.OutOrStdout()); err != nil {
@@ -100,17 +103,22 @@ func writeEDN(cmd *cobra.Command, w io.Writer, h *history.History, only *string)
 	return jepsen.WriteEDN(w, h, only)
 }
 
-func writePorcupine(cmd *cobra.Command, w io.Writer, h *history.History, key *string, initial string) error {
+func (a app) writePorcupine(cmd *cobra.Command, w io.Writer, h *history.History, key *string, initial string) error {
 	value, err := parseInitial(initial)
 	if err != nil {
 		return err
 	}
-	page, note, err := consistency.Visualize(cmd.Context(), h, key, checking.Options{Initial: value})
+	options := checking.Options{Initial: value}
+	results, err := a.recheck(cmd, h, checkers.ForHistory(h), options, &checkflags.Flags{}) // for the story
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(cmd.ErrOrStderr(), note)
-	_, err = io.WriteString(w, page)
+	v, err := page.Porcupine(cmd.Context(), h, results, key, options)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(cmd.ErrOrStderr(), v.Note)
+	_, err = io.WriteString(w, v.HTML)
 	return err
 }
 

@@ -190,6 +190,29 @@ func TestPorcupineShowsMarkupAsText(t *testing.T) {
 	require.Contains(t, tooltips, reportstest.Hostile, "a node")
 	note := reportstest.Eval[string](t, p, `document.querySelector('#note').textContent`)
 	require.Contains(t, note, reportstest.Hostile)
-	require.True(t, reportstest.Eval[bool](t, p, `window.pwned === undefined && document.scripts.length === 1`))
+	require.True(t, reportstest.Eval[bool](t, p, `window.pwned === undefined && document.scripts.length === 2`))
+	require.Empty(t, p.Wrong(url))
+}
+
+// A wide drawing opens at the wrong call, with the note and the leader on the screen. Foreign text stays text.
+func TestPorcupineOpensAtTheWrongCall(t *testing.T) {
+	const hostile = `</script><img src=x>`
+	b := reportstest.NewBuilder(t)
+	b.Note(history.Observer, history.FClaim, hostile, history.Claim{Term: 1, Source: "log"})
+	b.Fault(0, hostile, `{}`, history.OK, "")
+	for range 100 {
+		b.Op(0, "write", hostile, hostile, "1", "1", history.OK)
+	}
+	b.Op(1, "write", hostile, hostile, `"`+hostile+`"`, "", history.Fail)
+	b.Op(2, "read", hostile, hostile, "", `"`+hostile+`"`, history.OK)
+	url := strings.Replace(pageOf(t, &b.History, "linear"), reports.HTMLFile, reports.PorcupineFile, 1)
+
+	p := reportstest.Open(t, url)
+	require.Positive(t, reportstest.Eval[float64](t, p, `scrollX`))
+	require.Equal(t, []bool{true, true, true, true, true}, reportstest.Eval[[]bool](t, p,
+		`[...document.querySelectorAll('#note, .client-annotation-rect + text')].map(e => e.getBoundingClientRect()).
+			map(r => r.left >= 0 && r.right <= innerWidth)`), "the note, the failed write, the leader, the fault, the culprit")
+	require.Zero(t, reportstest.Eval[int](t, p, `[...document.querySelectorAll('.target-rect')].
+		filter(r => (r.dispatchEvent(new MouseEvent('mouseover')), document.images.length)).length`))
 	require.Empty(t, p.Wrong(url))
 }

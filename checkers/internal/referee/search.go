@@ -33,9 +33,10 @@ type Label struct {
 }
 
 // Visualize is like [Register.SearchWithin], but also writes porcupine's page to w, unless the result is Unknown. Each
-// step has a label, and text returns a value as plain text.
+// step has a label, and text returns a value as plain text. The page shows annotations as text.
 func (r *Register[V]) Visualize(
-	ctx context.Context, w io.Writer, steps []Step[V], states int, labels []Label, text func(V) string,
+	ctx context.Context, w io.Writer, steps []Step[V], states int,
+	labels []Label, annotations []porcupine.Annotation, text func(V) string,
 ) (porcupine.CheckResult, error) {
 	model, calls := r.model(steps)
 
@@ -56,6 +57,7 @@ func (r *Register[V]) Visualize(
 	if result == porcupine.Unknown {
 		return result, nil
 	}
+	info.AddAnnotations(annotations)
 	return result, porcupine.Visualize(model, info, w)
 }
 
