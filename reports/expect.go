@@ -162,6 +162,33 @@ func (e Expectation) Judge(s Summary, trouble string) (status Status, reason che
 	return Passed, "", whole
 }
 
+// Control judges a run that had to find a violation, because of its expectation or a planted bug. For any other run,
+// the status is empty. why is set unless the control passed.
+func (s Summary) Control(trouble string) (status Status, why string) {
+	planted := s.Expect == "" && s.Bug != ""
+	if !planted && !s.Expect.Violation() {
+		return "", ""
+	}
+	if status, _, why = s.Expect.Judge(s, trouble); status == Passed {
+		return status, ""
+	}
+	return status, cmp.Or(cmp.Or(s.Expect, ExpectInvalid).mismatch(s.Counted()), why)
+}
+
+// Look returns the verdict in whose colour a run is shown, given the status from [Summary.Control]. Of the controls,
+// only one that passed looks valid.
+func (s Status) Look(v checking.Verdict) checking.Verdict {
+	switch {
+	case s == Passed:
+		return checking.Valid
+	case s == Failed:
+		return checking.Invalid
+	case s != "" && v == checking.Valid:
+		return checking.Unknown
+	}
+	return v
+}
+
 // match returns the first signature of a run that the expectation names, or "". For "lacks:", tolerated ones count if
 // they are proved.
 func (e Expectation) match(s Summary) string {

@@ -112,7 +112,7 @@ func firstFinding(t *testing.T, report string) (at time.Duration, by []string, w
 		}
 	}
 	if len(by) > 0 {
-		require.Contains(t, string(page), "✗ INVALID")
+		require.Regexp(t, "✓ FOUND AS EXPECTED|✗ INVALID", string(page))
 	}
 	if s, ok := h.Notes().Phase(history.PhaseLoad); ok && at != history.Never {
 		at = max(0, at-s.From)

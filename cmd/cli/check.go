@@ -304,7 +304,7 @@ func printResults(
 ) error {
 	out, verdict := console.New(cmd.OutOrStdout()), checking.Worst(results)
 	out.Summary(console.Summary{History: h, Results: results, Story: story.Of(h, results), Verbose: verbose})
-	out.Verdict(h, verdict)
+	out.Verdict(h, verdict, verdict)
 	if err := cmd.Context().Err(); err != nil {
 		return err
 	}

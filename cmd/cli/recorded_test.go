@@ -42,7 +42,7 @@ func TestRecordedRuns(t *testing.T) {
 		"zookeeper-local":       {child.Invalid, []string{"linear"}, impossible},
 		"nats-power":            {child.Invalid, []string{"linear"}, impossible},
 		"redis-lock":            {child.Invalid, []string{"leader:single", "mutex"}, `class="tenure overlap"`},
-		"redis-lease":           {child.Invalid, []string{"leader:single", "lease"}, "✗ INVALID"},
+		"redis-lease":           {child.Invalid, []string{"leader:single", "lease"}, "✓ FOUND AS EXPECTED"},
 	}
 	files, err := os.ReadDir(filepath.Join("testdata", "recorded"))
 	require.NoError(t, err)

@@ -181,6 +181,9 @@ func (f *runFlags) execute(cmd *cobra.Command, fleet provider.Options, p *spec.P
 	options.FailOnKnownBugs = options.FailOnKnownBugs || test.FailOnKnownBugs
 	test.About.Libraries = f.spec.Libraries(p, options.Accepted)
 	test.About.RaceDetector = p.Source != nil && p.Source.Recipe.Race
+	if f.suiteExpects != "" {
+		test.About.Options["expect"] = f.suiteExpects
+	}
 
 	runner := f.runner(options, stderr)
 	runner.NotLive = f.notLive(runner, test)
@@ -267,9 +270,16 @@ func (f *runFlags) say(out console.Printer, o sunder.Outcome) {
 			out.Linef("the run ended early: %s", console.OneLine(o.Trouble.Error()))
 		}
 	}
-	out.Verdict(o.History, o.Verdict)
+	trouble := ""
+	if o.Trouble != nil {
+		trouble = o.Trouble.Error()
+	}
+	control, _ := o.Summary.Control(trouble)
+	out.Verdict(o.History, o.Verdict, control.Look(o.Verdict))
 	if f.spec.Expect.AllowsViolation() && o.Trouble == nil && f.spec.Expect.Unmet(o.Summary) == "" {
 		out.Linef("as expected: %s", f.spec.Expect)
+	} else if control == reports.Passed && o.Summary.Bug != "" {
+		out.Linef("as expected: the planted bug was found")
 	}
 }
 

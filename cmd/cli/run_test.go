@@ -89,7 +89,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			require.Contains(t, stdout, "\n    ! ", "the text picture")
 			page, err := os.ReadFile(lastLine(stdout))
 			require.NoError(t, err)
-			require.Contains(t, string(page), "✗ INVALID")
+			require.Contains(t, string(page), "✓ FOUND AS EXPECTED")
 			require.Contains(t, string(page), `class="op culprit"`, "the drawn picture")
 			code, _, _ := typed(t, "check", filepath.Dir(lastLine(stdout)))
 			require.Equal(t, child.Invalid, code)

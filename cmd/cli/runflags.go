@@ -10,6 +10,7 @@ import (
 
 	sunder "github.com/sunder-dev/sunder"
 	"github.com/sunder-dev/sunder/cmd/internal/checkflags"
+	"github.com/sunder-dev/sunder/cmd/internal/child"
 	"github.com/sunder-dev/sunder/cmd/internal/cmdline"
 	"github.com/sunder-dev/sunder/cmd/internal/spec"
 	"github.com/sunder-dev/sunder/cmd/internal/targetset"
@@ -26,6 +27,7 @@ type runFlags struct {
 	check          checkflags.Flags
 	out            string
 	runDir         string // the run directory that a parent process has assigned, or ""
+	suiteExpects   string
 	quiet, verbose bool
 	dryRun         bool
 	format         cmdline.Format
@@ -42,6 +44,8 @@ func (f *runFlags) declare(flags *pflag.FlagSet) {
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	flags.BoolVarP(&f.verbose, "verbose", "v", false, "print all settings, checkers, evidence and timings")
 	flags.StringVar(&f.spec.Lesson, "lesson", "", "text for the top of the report, such as why a control must fail")
+	flags.StringVar(&f.suiteExpects, child.ControlFlag, "", "expected outcome, for the report (used by child processes)")
+	flags.Lookup(child.ControlFlag).Hidden = true
 	f.format.Add(flags)
 	f.spec.Parts = f.parts(flags)
 }

@@ -68,6 +68,17 @@ runs:
 	require.Equal(t, child.Invalid, code, "%s%s", stdout, stderr)
 	require.Contains(t, stdout, "mine: 1 passed, 1 failed, 0 unknown, 1 errors, 0 not run")
 	require.Contains(t, stdout, "a violation was expected, and none was found")
+	pages, err := filepath.Glob(filepath.Join(out, "*", "report.html"))
+	require.NoError(t, err)
+	var titles []string
+	for _, path := range pages {
+		text, err := os.ReadFile(path)
+		require.NoError(t, err)
+		_, title, _ := strings.Cut(string(text), "<title>")
+		title, _, _ = strings.Cut(title, " · ")
+		titles = append(titles, title)
+	}
+	require.Subset(t, titles, []string{"FOUND AS EXPECTED", "VALID, NOT AS EXPECTED"})
 	require.Equal(t, filepath.Join(out, "index.html"), lastLine(stdout))
 	require.Contains(t, stderr, "::error title=raft/auto/(default)/none seed 1::failed: a violation was expected")
 	for _, path := range []string{summary, filepath.Join(out, "summary.md")} {

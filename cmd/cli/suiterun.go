@@ -139,7 +139,7 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cases []suite.TestCase) record.R
 	terminal := console.IsTerminal(say)
 	return record.Runner{
 		Jobs:    f.jobs,
-		Args:    func(i int) []string { return cases[i].Args() },
+		Args:    func(i int) []string { return argsOfChild(cases[i]) },
 		Seeks:   func(i int) ([]string, *reports.Conditions) { return soughtBy(cases[i]) },
 		AtLeast: func(i int) time.Duration { return f.atLeast(cases[i]) },
 		AtMost:  func(i int) time.Duration { return f.atMost(cases[i]) },
@@ -158,6 +158,14 @@ func (f *suiteFlags) suiteRunner(say io.Writer, cases []suite.TestCase) record.R
 				o.Elapsed.Seconds(), o.Name, asExpected(o))
 		},
 	}
+}
+
+// argsOfChild returns the arguments of a test case's process.
+func argsOfChild(c suite.TestCase) []string {
+	if !c.Expect.AllowsViolation() {
+		return c.Args()
+	}
+	return append(c.Args(), fmt.Sprintf("--%s=%s", child.ControlFlag, c.Expect))
 }
 
 // soughtBy returns the finding that a test case must rule out, if it is the regression test of a reproducer.

@@ -42,6 +42,7 @@ var script, scriptHash = view.Script(templates, "templates/report.js")
 type Page struct {
 	Title, Sentence, Trouble string
 	Verdict                  checking.Verdict
+	Heading                  verdictHeading
 	Test                     history.Test
 	Known                    bool // whether the history has a description of its run
 	Results                  []checking.Result
@@ -76,6 +77,35 @@ type Page struct {
 	faults  []history.Fault
 	totals  []consistency.Totals
 	aliases *strings.Replacer // replaces node IDs in logs with node names
+}
+
+// verdictHeading is the first line of a page. Its look says whether the run succeeded, which for a control is to be
+// invalid.
+type verdictHeading struct {
+	Look       checking.Verdict
+	Text, Note string
+}
+
+// Mark returns the sign before the text.
+func (h verdictHeading) Mark() string {
+	return map[checking.Verdict]string{checking.Valid: "✓", checking.Invalid: "✗", checking.Unknown: "?"}[h.Look]
+}
+
+func headingOf(s reports.Summary, trouble string) verdictHeading {
+	control, why := s.Control(trouble)
+	h := verdictHeading{Look: control.Look(s.Verdict), Text: strings.ToUpper(s.Verdict.String())}
+	switch control {
+	case "":
+	case reports.Passed:
+		h.Note = "This run had to find a violation, and did. Its verdict is " + h.Text + "."
+		h.Text = "FOUND AS EXPECTED"
+	case reports.Failed:
+		h.Text += ", NOT AS EXPECTED"
+		fallthrough
+	default:
+		h.Note = "This control did not pass: " + strings.TrimSuffix(why, ": "+s.Why) // the next line has the rest
+	}
+	return h
 }
 
 type counted struct {
@@ -159,6 +189,7 @@ func newPage(r reports.Run) *Page {
 // addHeadline adds the title, the reason for the verdict, and the story of a violation.
 func (p *Page) addHeadline(r reports.Run) {
 	s := p.Summary
+	p.Heading = headingOf(s, r.Trouble)
 	p.Title = "history"
 	if p.Known {
 		p.Title = fmt.Sprintf("%s · %s · %s · seed %d",

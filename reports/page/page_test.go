@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -287,4 +288,36 @@ func TestMarksOfTheRun(t *testing.T) {
 	text, _, _ := strings.Cut(render(t, h, ""), `<div class="narrow">`)
 	require.Equal(t, 1, strings.Count(text, `class="snapshot"`), "of a member")
 	require.Equal(t, 1, strings.Count(text, `class="seen"`))
+}
+
+func TestOnlyAControlThatPassedLooksLikeASuccess(t *testing.T) {
+	for _, c := range []struct {
+		name, expect, bug, read, trouble string
+		look, heading                    string
+	}{
+		{name: "no control", read: "1", look: "invalid", heading: "✗ INVALID"},
+		{name: "found", expect: "invalid", read: "1", look: "valid", heading: "✓ FOUND AS EXPECTED"},
+		{name: "found by name", expect: "finds:linear/stale-read", read: "1", look: "valid", heading: "✓ FOUND AS EXPECTED"},
+		{name: "planted", bug: "stale-read", read: "1", look: "valid", heading: "✓ FOUND AS EXPECTED"},
+		{name: "another checker", expect: "invalid:mutex", read: "1", look: "invalid", heading: "✗ INVALID, NOT AS EXPECTED"},
+		{name: "nothing", expect: "invalid", read: "2", look: "invalid", heading: "✗ VALID, NOT AS EXPECTED"},
+		{name: "an error", expect: "invalid", read: "1", trouble: "a heal failed", look: "invalid", heading: "✗ INVALID"},
+		{name: "only allowed", expect: "lacks:linear/lost-write", read: "1", look: "invalid", heading: "✗ INVALID"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := reportstest.NewBuilder(t)
+			b.Note(history.Controller, history.FTest, "", history.Test{
+				Version: 1, Target: "raft", Checkers: []string{"linear"}, Bug: c.bug,
+				Options: map[string]string{"expect": c.expect},
+			})
+			b.Note(history.Controller, history.FPhase, "", history.PhaseLoad)
+			b.Op(0, "write", "n1", "k", "1", "1", history.OK)
+			b.Op(0, "write", "n1", "k", "2", "2", history.OK)
+			b.Op(1, "read", "n1", "k", "", c.read, history.OK)
+			b.Note(history.Controller, history.FPhase, "", history.PhaseEnd)
+
+			header := regexp.MustCompile(`<header class="(\w+)">\s*<p class="verdict">(.*)</p>`)
+			require.Equal(t, []string{c.look, c.heading}, header.FindStringSubmatch(render(t, &b.History, c.trouble))[1:])
+		})
+	}
 }

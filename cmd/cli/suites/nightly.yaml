@@ -4,6 +4,8 @@ flags: {time-limit: 90s}
 runs:
   # These must find a violation. Each ends at its first one, which is usually after seconds, so a long limit costs little.
   # They come first because a time budget reserves the whole limit.
+  # A member's own state lags even without a fault, so the first two may end before their first partition. They show that
+  # stale reads are detected, and not that partitions work.
   - target: etcd
     nemesis: partition
     flags: {serializable: true, profile: fixed, fail-fast: true, time-limit: 10m}

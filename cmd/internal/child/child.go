@@ -47,6 +47,10 @@ const OwnFlagsEnv = "SUNDER_OWN_FLAGS"
 // DirFlag is the hidden flag with which [RunIn] assigns a directory to a run.
 const DirFlag = "run-dir"
 
+// ControlFlag is the hidden flag with which a suite tells a run what it expects, for the run's report. Unlike --expect,
+// it changes neither the run's settings nor its exit code.
+const ControlFlag = "suite-expects"
+
 // RunIn runs `sunder run` in dir, an empty directory, waits until it has ended, and reads its results however it ended.
 // The error is not nil if the process could not be started or was killed. The run holds a lock (flock) of dir while it
 // may write there, and writes no index. A run that cannot start its fleet removes dir.

@@ -146,8 +146,8 @@ func (p Printer) story(s Summary) {
 	}
 }
 
-// Verdict prints the verdict, and the test that it is about.
-func (p Printer) Verdict(h *history.History, v checking.Verdict) {
+// Verdict prints the verdict v in the colour of look, and the test that it is about.
+func (p Printer) Verdict(h *history.History, v, look checking.Verdict) {
 	word, about := strings.ToUpper(v.String()), ""
 	if t, ok := h.Test(); ok {
 		about = fmt.Sprintf("%s/%s/%s seed %d", t.Target, t.Workload, t.Nemesis, t.Seed)
@@ -159,7 +159,7 @@ func (p Printer) Verdict(h *history.History, v checking.Verdict) {
 		about += "; " + starved
 	}
 	p.Width = min(p.Width, screenWidth)
-	p.item(p.colour(v, word)+"  ", len(word)+2, about)
+	p.item(p.colour(look, word)+"  ", len(word)+2, about)
 }
 
 // status returns the word for a result. Two results are about the run and not about the system under test: beside an

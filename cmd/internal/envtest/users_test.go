@@ -127,7 +127,7 @@ func TestEnvironmentARM64(t *testing.T) {
 
 			out, _ = exec.CommandContext(t.Context(), emulator, program, "report", dir).CombinedOutput()
 			require.FileExists(t, filepath.Join(dir, "report.html"), string(out))
-			verdict := map[int]string{child.Valid: "✓ VALID", child.Invalid: "✗ INVALID"}[want]
+			verdict := map[int]string{child.Valid: "✓ VALID", child.Invalid: "✓ FOUND AS EXPECTED"}[want]
 			require.Contains(t, string(storedBytes(t, dir, "report.html")), verdict)
 		})
 	}

@@ -74,7 +74,7 @@ var table = map[string]Meaning{
 	"check-memory check-timeout engine no-tap": Checking,
 	"expect fail-fast fail-fast-on profile":    NotStored,
 	"dry-run format out quiet":                 Output | NotStored,
-	"pinned-source run-dir":                    Output | NotStored,
+	"pinned-source run-dir suite-expects":      Output | NotStored,
 	"detach lesson verbose":                    Output,
 }
 

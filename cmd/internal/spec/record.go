@@ -73,7 +73,7 @@ func (s *Spec) variant(system Target) map[string]string {
 func optionsOf(flags *pflag.FlagSet) map[string]string {
 	all := map[string]string{}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		if !slices.Contains([]string{"help", "verbose", "lesson", PinFlag, child.DirFlag}, flag.Name) {
+		if !slices.Contains([]string{"help", "verbose", "lesson", PinFlag, child.DirFlag, child.ControlFlag}, flag.Name) {
 			all[flag.Name] = FlagValue(flag)
 		}
 	})

@@ -320,7 +320,7 @@ func (e entry) testCases(
 	if saysValid && flags["bug"] != "" {
 		return nil, ".expect", errors.New("a run with a planted bug is never valid; expect invalid")
 	}
-	for reserved := range strings.FieldsSeq("target fleet workload nemesis seed out run-dir format expect") {
+	for reserved := range strings.FieldsSeq("target fleet workload nemesis seed out run-dir format expect suite-expects") {
 		if _, ok := flags[reserved]; ok {
 			return nil, ".flags", fmt.Errorf(
 				"%s is not allowed among the flags of a suite: it is a separate field, or the suite sets it", reserved)
