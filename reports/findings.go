@@ -127,7 +127,7 @@ func (f SuiteFinding) Status() string {
 // Explanation returns the sentences with which every output begins the row of a first finding: its most likely cause,
 // what happened, and what had changed.
 func (f SuiteFinding) Explanation() (sentences []string) {
-	for _, text := range []string{f.Cause.Text, prose.Capital(f.Sentence), f.KnownBug, f.Change} {
+	for _, text := range []string{f.Cause.Text, f.Sentence, f.KnownBug, f.Change} {
 		isRepeated := strings.Contains(strings.ToLower(strings.Join(sentences, " ")), strings.ToLower(text))
 		if !isRepeated {
 			sentences = append(sentences, text)

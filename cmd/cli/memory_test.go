@@ -12,6 +12,7 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/cmd/internal/child"
+	"github.com/sunder-dev/sunder/cmd/internal/record"
 	"github.com/sunder-dev/sunder/cmd/internal/repeats"
 	"github.com/sunder-dev/sunder/cmd/internal/reproducer"
 	"github.com/sunder-dev/sunder/cmd/internal/tracking"
@@ -155,7 +156,8 @@ func TestOnlyAServerThatSunderBuildsHasAFingerprint(t *testing.T) {
 		require.True(t, ok, args)
 		facts, err := a.tested(t.Context(), args, io.Discard)
 		require.NoError(t, err)
-		return a.buildOf(args, facts)
+		build, _ := a.buildOf(args, facts)
+		return build
 	}
 	const release = "--target=etcd@v3.6.16"
 	build := buildOf(release, "--seed=1")
@@ -184,12 +186,16 @@ func TestASuiteRecordsTheBuildOfEachTestCase(t *testing.T) {
 	f := suiteFlags{Catalogue: Default()}
 	s, err := f.readSuite(writeFile(t, "s.yaml", `runs:
   - {name: a, target: etcd}
-  - {name: b, target: raft}
+  - {name: b, target: raft, flags: {bug: apply-twice}}
   - {name: c, target: etcd, nemesis: kill}`))
 	require.NoError(t, err)
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
-	_, builds := f.identify(cmd, s.TestCases)
+	var plan record.Plan
+	f.identify(cmd, s.TestCases, &plan)
+	require.Equal(t, record.Identity{"target etcd": etcd.DefaultVersion}, plan.Inputs["c"])
+	require.Contains(t, plan.Inputs["b"], "--bug apply-twice")
+	builds := plan.Builds
 	require.NotEmpty(t, builds["a"])
 	require.Equal(t, map[string]string{"a": builds["a"], "b": "", "c": builds["a"]}, builds)
 }

@@ -96,7 +96,7 @@ func doubleVote(notes *history.Notes, f checking.Finding, p period) (clue, bool)
 			c := clue{
 				from: min(first.At, p.from), to: min(v.At, p.to), nodes: append([]string{v.Node}, p.nodes...),
 				kind: "double-vote", facts: append(restarts, first.Fact, fact),
-				context:  fmt.Sprintf("Term %d had two leaders, and ", f.Term),
+				context:  fmt.Sprintf("term %d had two leaders, and ", f.Term),
 				sentence: fmt.Sprintf("%s voted for both.", quoted(v.Node)),
 			}
 			if restarts != nil {

@@ -40,3 +40,19 @@ func TestAHazardOfMemberChangesNeedsOne(t *testing.T) {
 		require.Len(t, exposedHazards(notes, 3*time.Second, true), 1, name)
 	}
 }
+
+func TestTitle(t *testing.T) {
+	for signature, want := range map[string]string{
+		"linear/stale-read":                     "Stale read",
+		"linear/stale-read-or-lost-write":       "Stale read or lost write",
+		"lease/broken-lease/early-expiry":       "Broken lease (early expiry)",
+		"log/panic/nil-dereference/get/serve":   "Panic (nil dereference)",
+		"cycles/g-single":                       "Not serializable (g single)",
+		"threshold/exceeded-threshold/failover": "Threshold exceeded (failover)",
+		"own/unpaid-order":                      "Unpaid order",
+		"own":                                   "Own",
+	} {
+		title, _ := Title(signature)
+		require.Equal(t, want, title)
+	}
+}

@@ -76,7 +76,7 @@ func TestEveryOutputBeginsARowWithItsCause(t *testing.T) {
 	for want, runs := range map[string][]recordtest.Run{
 		"Most likely a dangerous setting. The servers ran with no-fsync=true: it loses writes.": {because(setting, "set/lost-write")},
 		"Most likely a known bug of the server. This matches raft":                              {identified(shows("set/lost-write"))},
-		"consensus code. n2 won term 3 with a log that was behind.":                             {shows("set/lost-write"), because(clue, "set/lost-write")},
+		"consensus code: n2 won term 3 with a log that was behind.":                             {shows("set/lost-write"), because(clue, "set/lost-write")},
 		"Perhaps a known bug of the server. This has the same symptom as raft":                  {shows("set/lost-write"), shows("set/lost-write", "linear/stale-read"), symptom},
 		"Probably a new bug in the server":                                                      {shows("set/lost-write")},
 	} {

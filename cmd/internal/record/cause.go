@@ -6,7 +6,6 @@ import (
 
 	"github.com/sunder-dev/sunder/checkers/checking"
 	"github.com/sunder-dev/sunder/harness/foreign"
-	"github.com/sunder-dev/sunder/harness/prose"
 	"github.com/sunder-dev/sunder/reports"
 	"github.com/sunder-dev/sunder/reports/story"
 )
@@ -33,10 +32,10 @@ func (r Results) causeOf(f checking.Finding, knownBug string) reports.Cause {
 		return cause(reports.CauseSetting, strings.Join(names, " "),
 			"Most likely a dangerous setting. "+strings.Join(sentences, " "))
 	case s.Clue != "":
-		return cause(reports.CauseClue, s.ClueKind, "Most likely a bug in the server's consensus code. "+s.Clue)
+		return cause(reports.CauseClue, s.ClueKind, "Most likely a bug in the server's consensus code: "+s.Clue)
 	case brokeRule:
-		return cause(reports.CauseClue, rule.Anomaly.Name, "Most likely a bug in the server's consensus code. "+
-			prose.Capital(strings.TrimSuffix(rule.Anomaly.Why, "."))+".")
+		return cause(reports.CauseClue, rule.Anomaly.Name, "Most likely a bug in the server's consensus code: "+
+			strings.TrimSuffix(rule.Anomaly.Why, ".")+".")
 	case isUpstream:
 		return cause(reports.CauseSameSymptom, f.Known.Name(), "Perhaps a known bug of the server. "+knownBug)
 	case f.Anomaly.Name == checking.ExceededThreshold:

@@ -116,7 +116,7 @@ func (r Row) summary(evidence string) reports.SuiteFinding {
 	f := reports.SuiteFinding{
 		Target: r.Target, State: r.Claim.Settles, Changed: r.Changed, Runs: r.Runs, RunsSinceHit: r.RunsSinceHit,
 		NightsLeft: r.NightsLeft, Settled: r.Claim.Claim, Accepted: r.Accepted, Unchecked: r.Unchecked,
-		Title: reports.RowTitle(r.Target, r.signatures()),
+		Title:  reports.RowTitle(r.Target, r.signatures()),
 		Change: r.Change, Cause: r.clearest().Cause, Report: r.clearest().Path(evidence),
 	}
 	if r.State != Settled {
