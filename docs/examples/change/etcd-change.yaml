@@ -17,14 +17,15 @@ runs:
     flags: {profile: fixed, time-limit: 20s, fail-fast: true}
 
   # With the stock election-timeout of 1 s, a member campaigns within 2 s. The limit of the median adds half of that.
-  # The limit of the maximum allows three more rounds of votes. Scale both if you choose another timeout.
+  # The limit of the downtime allows three more rounds of votes, and 2 s for clients. Scale both with your timeout.
+  # A limit on failover.max would be undecided whenever a leader stalls for a moment and then resumes.
   - name: failover
     target: etcd@v3.7.5 # yours
     workload: register
     nemesis: failover:2
     flags:
       profile: failover
-      threshold: ["failover.median<3s", "failover.max<8s"]
+      threshold: ["failover.median<3s", "downtime.max<10s"]
 
   - name: upgrade
     target: etcd@v3.6.16,v3.7.5 # yours: the version that you upgrade from, and the one above
