@@ -251,7 +251,7 @@ func tooFewWrites(h *history.History) (checking.Reason, string) {
 	why := fmt.Sprintf("the run has only %s, and %d are needed to notice lost ones",
 		prose.Count(writes, "acknowledged write"), needed)
 	if outage := mostlyOut(h, reachable(notes, loadOf(h))); outage != "" && writes > 0 {
-		return checking.Outage, outage + ", so " + why
+		return checking.Outage, outage + ", so " + why + prose.IfSet("; %s", remedy(h, interval{0, history.Never}, ""))
 	}
 	return checking.TestedTooLittle, why + ": " + remedy(h, interval{0, history.Never}, moreLoad+", or --time-limit")
 }

@@ -286,6 +286,18 @@ func TestAStalledLeaderKeepsNoThreshold(t *testing.T) {
 	}
 }
 
+func TestALeaderThatResumesByItselfDecidesAThreshold(t *testing.T) {
+	h := simulation{
+		length: 20_000, leaders: map[int]string{3500: "n2"},
+		faults: []simulatedFault{{"kill", 2000, 5000, `{"down":["n1"],"killed":["n1"]}`}},
+		serves: both(both(out(2000, 3600), out(2000, 5000, "n1")), out(10_000, 13_000)),
+	}.history(t)
+	for text, want := range map[string]checking.Verdict{"failover.max<2s": checking.Invalid, "failover.max<4s": checking.Valid} {
+		r := thresholds{text}.Check(t.Context(), h)
+		require.Equal(t, want, r.Verdict, r.Why)
+	}
+}
+
 func TestAnOutageIsNotTooLittleLoad(t *testing.T) {
 	stall := []simulatedFault{{"slow-disk:stalled", 2000, 18_000, `{"disk":["n1"]}`}}
 	for name, c := range map[string]struct {

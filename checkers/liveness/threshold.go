@@ -96,11 +96,10 @@ func (t threshold) check(s *Service, failovers []Failover) checking.Result {
 	}
 	value := t.of(spread)
 	text := fmt.Sprintf("%s over %s", value.Round(time.Millisecond), prose.Count(spread.N, "fault"))
-	worst := value // if each unfinished failover had never ended
+	worst := value // if no heal had ended a failover
 	if t.metric == "failover" && f.Unfinished > 0 {
 		text += fmt.Sprintf(", of which %d had no new leader", f.Unfinished)
-		elected, _, _ := countedSamples(s.FailoverSamples(), t.family)
-		worst = t.of(withPercentiles(append(elected, slices.Repeat([]interval{{0, history.Never}}, f.Unfinished)...)))
+		worst = t.of(withPercentiles(s.worstFailovers(t.family)))
 	}
 	test, _ := h.Test()
 	text += prose.IfSet(", %s", TimingCaveat(test))
@@ -159,6 +158,27 @@ func (t threshold) selectFrom(failovers []Failover) Failover {
 		return failovers[i]
 	}
 	return Failover{}
+}
+
+// worstFailovers returns the failover times of one family or of all, with an endless one for each that a heal or the end
+// of the run cut short. The time of a leader that resumed by itself is known.
+func (s *Service) worstFailovers(family string) []interval {
+	samples := s.FailoverSamples()
+	times, bounds, _ := countedSamples(samples, family)
+	for _, sample := range samples {
+		took := interval{sample.From, sample.From + sample.Elapsed}
+		if !slices.Contains(bounds, took) {
+			continue
+		}
+		healed := slices.ContainsFunc(s.faults, func(f history.Fault) bool {
+			return f.Healed >= sample.From && f.Healing <= sample.end()+MinOutage
+		})
+		if healed || sample.Outcome == Leaderless || sample.end() >= s.load.to {
+			took = interval{0, history.Never}
+		}
+		times = append(times, took)
+	}
+	return times
 }
 
 // holdsFor reports whether a limit on downtime holds for other gaps than the measured ones.

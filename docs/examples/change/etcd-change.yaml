@@ -18,7 +18,6 @@ runs:
 
   # With the stock election-timeout of 1 s, a member campaigns within 2 s. The limit of the median adds half of that.
   # The limit of the downtime allows three more rounds of votes, and 2 s for clients. Scale both with your timeout.
-  # A limit on failover.max would be undecided whenever a leader stalls for a moment and then resumes.
   - name: failover
     target: etcd@v3.7.5 # yours
     workload: register
