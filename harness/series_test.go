@@ -28,7 +28,7 @@ func TestASeriesOfFailoversOutlastsTheTimeLimit(t *testing.T) {
 		require.Equal(t, checking.Valid, results["progress"].Verdict, results["progress"].Why)
 		var families []string
 		replacing := slices.DeleteFunc(slices.Clone(h.Notes().Faults), isHungDisk)
-		for _, s := range liveness.FailoverSamples(h) {
+		for _, s := range liveness.Measure(h).FailoverSamples() {
 			if s.Fault == "slow-disk" { // the fake keeps such a leader
 				continue
 			}

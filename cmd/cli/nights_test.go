@@ -39,8 +39,6 @@ type playedNight struct {
 	suite, tickets string
 	// unrecorded says that its repeats are of runs that the recorded nights do not have.
 	unrecorded bool
-	// inManual says that the manual has a picture of this morning.
-	inManual bool
 
 	code          int // of a killed night, that of its merge
 	first, second reports.FindingState
@@ -59,7 +57,7 @@ var tenNights = []playedNight{
 	{about: "the engine is down", engineDown: true, code: child.Error, first: reports.StateOngoing, clean: 1},
 	{about: "the job is killed", cases: "ok ok", killed: true, code: child.Unknown, first: reports.StateOngoing, clean: 1},
 	{
-		about: "a second bug appears", cases: "dirty phantom", repeats: "phantom phantom phantom", inManual: true,
+		about: "a second bug appears", cases: "dirty phantom", repeats: "phantom phantom phantom",
 		code: child.Invalid, first: reports.StateOngoing, second: reports.StateNew,
 	},
 	{
@@ -169,10 +167,6 @@ func TestTenRecordedNights(t *testing.T) {
 		require.Equal(t, n.code, code, "%s%s", stdout, stderr)
 		require.Equal(t, i == 0 || n.lostCache, strings.Contains(stderr, "has no earlier nights"), stderr)
 		n.requireMorning(t, out, memory)
-		if n.inManual && *takePictures {
-			page, _, _ := strings.Cut(string(storedBytes(t, memory, reports.IndexFile)), "<script>") // it would call the page old
-			screenshot(t, writeFile(t, "morning.html", page), filepath.Join(root, "docs", "morning.png"), 1100, 430)
-		}
 	}
 }
 

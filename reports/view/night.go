@@ -35,7 +35,8 @@ func RowLines(f reports.SuiteFinding) []string {
 	if f.Unchecked != "" {
 		lines = append(lines, f.Unchecked)
 	}
-	return append(lines, fmt.Sprintf("%s: %s: %s.", Capital(string(f.State)), prose.List(f.Signatures()), f.Progress()))
+	return append(lines, fmt.Sprintf("State: %s; %s.", f.State, f.Progress()),
+		"Signatures: "+strings.Join(f.Signatures(), ", "))
 }
 
 // A row is the finding that gives it its title, and those that were seen together with it.

@@ -109,7 +109,7 @@ func TestEnvironmentKubernetesNights(t *testing.T) {
 
 	t.Log("A planted bug fails the Job, and the page leads to its report.")
 	k.install(fmt.Sprintf(buggySuite, "ack-before-commit, fail-fast: true"))
-	require.Contains(t, k.night("planted", child.Invalid), "New: ")
+	require.Contains(t, k.night("planted", child.Invalid), "State: new")
 	link := regexp.MustCompile(`findings/[^"]*/report.html`).FindString(k.page("index.html"))
 	require.Contains(t, k.page(link), "INVALID")
 

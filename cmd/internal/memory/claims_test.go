@@ -142,7 +142,7 @@ func TestATargetThatAnotherJobTestsStaysOpen(t *testing.T) {
 		n.series, n.repeat, n.planErr = "etcd", &valid, repeats.ErrNoTarget
 		n.night(at("etcd"))
 	}
-	require.Contains(t, n.top(), "state is <b>ongoing</b>")
+	require.Contains(t, n.top(), "state is <b>ongoing")
 }
 
 func TestOtherJobsDoNotShortenTheRepeatsOfAFix(t *testing.T) {
