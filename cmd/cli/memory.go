@@ -254,7 +254,11 @@ func (a app) buildOf(args []string, facts map[string]string) (build string, inpu
 	test, _ := a.describe(args) // without a plan, it has no version either
 	about, options := test.About, test.About.Options
 	inputs = record.Identity{}
-	maps.Copy(inputs, facts)
+	for key, fact := range facts {
+		if flag, _, _ := strings.Cut(key, " "); !runflag.Has(flag, runflag.Path) || runflag.Has(flag, runflag.Server) {
+			inputs[key] = fact // a schedule, for example, changes no server
+		}
+	}
 	for flag, value := range about.Variant {
 		if !runflag.Has(flag, runflag.Path) { // the facts have the files
 			inputs["--"+flag+" "+value] = ""
