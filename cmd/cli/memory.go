@@ -255,8 +255,10 @@ func (a app) buildOf(args []string, facts map[string]string) (build string, inpu
 	about, options := test.About, test.About.Options
 	inputs = record.Identity{}
 	for key, fact := range facts {
-		if flag, _, _ := strings.Cut(key, " "); !runflag.Has(flag, runflag.Path) || runflag.Has(flag, runflag.Server) {
-			inputs[key] = fact // a schedule, for example, changes no server
+		flag, _, _ := strings.Cut(key, " ")
+		changesServer := runflag.Has(flag, runflag.Server) && !runflag.Has(flag, runflag.Faults)
+		if changesServer || !runflag.Has(flag, runflag.Path) {
+			inputs[key] = fact
 		}
 	}
 	for flag, value := range about.Variant {

@@ -91,6 +91,14 @@ func TestEveryOutputBeginsARowWithItsCause(t *testing.T) {
 	}
 }
 
+func TestAKnownBugOfALesserSymptomHidesNoClue(t *testing.T) {
+	result := newNightly(t).night(
+		identified(shows("linear/stale-read")), because(clue, "leader/double-leader", "linear/stale-read"))
+	require.Equal(t, []string{"new leader/double-leader linear/stale-read"}, rows(result))
+	require.Equal(t, reports.CauseClue, result.Findings[0].Cause.Kind)
+	require.Contains(t, result.Findings[0].KnownBug, "Only about linear/stale-read: This matches raft#1")
+}
+
 func TestARowSaysWhatHasChanged(t *testing.T) {
 	const since = "Since the last night without it "
 	n := newNightly(t)

@@ -76,7 +76,7 @@ func (r Row) list(evidence string) (all []reports.SuiteFinding) {
 		listed.Sentence = e.Sentence
 		listed.KnownBug = e.KnownBug
 		if i == 0 {
-			listed.KnownBug = cmp.Or(e.KnownBug, r.knownBug())
+			listed.KnownBug = cmp.Or(e.KnownBug, r.knownBug(shared.Cause))
 		}
 		listed.Command = e.Command
 		listed.Dir = e.Path(evidence)
@@ -85,21 +85,34 @@ func (r Row) list(evidence string) (all []reports.SuiteFinding) {
 	return all
 }
 
-// knownBug returns the sentence about the first known bug that any of the row's findings may be, or "".
-func (r Row) knownBug() (sentence string) {
+// knownBug returns the sentence about the first known bug that any of the row's findings may be, or "". Unless that is
+// the row's cause, the sentence names the finding.
+func (r Row) knownBug(cause reports.Cause) string {
 	for _, f := range r.Findings {
-		sentence = cmp.Or(sentence, f.Example.KnownBug)
+		switch bug := f.Example.KnownBug; {
+		case bug == "":
+		case strings.Contains(cause.Text, bug):
+			return bug
+		default:
+			return "Only about " + f.Signature + ": " + bug
+		}
 	}
-	return sentence
+	return ""
 }
 
-// clearest returns the example whose report explains the row best.
+// clearest returns the example whose report explains the row best. A known bug that explains only a lesser symptom does
+// not outweigh an error in the protocol.
 func (r Row) clearest() Example {
 	var all []Example
 	for _, e := range r.Examples() {
 		if r.has(e.Signature) || all == nil {
 			all = append(all, *e)
 		}
+	}
+	if slices.ContainsFunc(all, func(e Example) bool { return e.Cause.Kind == reports.CauseClue }) {
+		all = slices.DeleteFunc(all, func(e Example) bool {
+			return e.Cause.Kind == reports.CauseKnownBug && e.Signature != r.Findings[0].Signature
+		})
 	}
 	return slices.MinFunc(all, byClarity)
 }
