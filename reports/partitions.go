@@ -56,11 +56,10 @@ func Partitions(h *history.History, service *liveness.Service) (all []Partition)
 
 // sidesOf groups members by the links that they have lost. The members of a side reach each other.
 func sidesOf(cut []history.Link, members []string) (sides [][]string) {
+	isCut := func(from, to string) bool { return slices.Contains(cut, history.Link{From: from, To: to}) }
 	alike := func(a, b string) bool {
 		return !slices.ContainsFunc(members, func(other string) bool {
-			sends := slices.Contains(cut, history.Link{From: a, To: other}) == slices.Contains(cut, history.Link{From: b, To: other})
-			hears := slices.Contains(cut, history.Link{From: other, To: a}) == slices.Contains(cut, history.Link{From: other, To: b})
-			return !sends || !hears
+			return isCut(a, other) != isCut(b, other) || isCut(other, a) != isCut(other, b)
 		})
 	}
 	for _, member := range members {
@@ -175,7 +174,8 @@ func (d sideDescriber) voters(nodes []string) string {
 		case r.To != history.Never:
 			until = between(d.fault.Healed, r.To) + " after the heal"
 		}
-		changes = append(changes, fmt.Sprintf("%s lost its vote after %s, until %s", r.Node, between(d.fault.Began, r.From), until))
+		after := between(d.fault.Began, r.From)
+		changes = append(changes, fmt.Sprintf("%s lost its vote after %s, until %s", r.Node, after, until))
 	}
 	switch {
 	case len(changes) > 0:

@@ -49,7 +49,7 @@ func (m failoverMeter) stopUntilElection(leader, next leaderChange, g gap) (Fail
 }
 
 // stopWithoutElection returns the sample of a gap in which a leader that had served was not replaced, although it
-// stopped for longer than an election timeout. The clients must have tried the leader itself, and been able to reach it.
+// stopped for longer than an election timeout. The clients must have reached and tried the leader itself.
 func (m failoverMeter) stopWithoutElection(leader leaderChange, g gap) (s FailoverSample, ok bool) {
 	own := m.members[leader.node]
 	if own == nil || g.from < leader.at-claimLag || g.length() < m.electionTimeout() {

@@ -151,8 +151,8 @@ func (s *Service) describe(member string, g gap) Outage {
 	return o
 }
 
-// electionsEnd returns until when an election belongs to a gap. One that outlasts the load ends with the recovery: later
-// on, the harness lets each member lead in turn.
+// electionsEnd returns until when an election belongs to a gap. One that outlasts the load ends with the recovery:
+// later on, the harness lets each member lead in turn.
 func (s *Service) electionsEnd(g gap) time.Duration {
 	end := s.h.End()
 	if final, ok := s.notes.Phase(history.PhaseFinal); ok {

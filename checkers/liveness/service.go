@@ -196,7 +196,7 @@ func following(times []time.Duration, t time.Duration) time.Duration {
 	return history.Never
 }
 
-// findGaps cuts the waits at each acknowledged write. A gap begins with the previous write, if a client tried soon after.
+// findGaps cuts the waits at each acknowledged write. A gap begins with the previous one, if a client tried soon after.
 func (m *meter) findGaps(load interval, pauses []interval) {
 	covered := load.from
 	for _, wait := range m.waits {
@@ -264,8 +264,8 @@ func (s *Service) meterOf(member string) *meter {
 	return s.members[member]
 }
 
-// Writes returns the sorted times at which a member acknowledged a write, or any member if the name is empty. The caller
-// must not change them.
+// Writes returns the sorted times at which a member acknowledged a write, or any member if the name is empty. The
+// caller must not change them.
 func (s *Service) Writes(member string) []time.Duration { return s.meterOf(member).writes }
 
 // Tried reports whether clients tried to write to one of some members in a period.

@@ -47,8 +47,9 @@ func (n *Night) mayJoin(r, to Row) bool {
 	}
 	// What decides whether a hit passes must be the same for all findings of a row.
 	isNew := len(r.Sources) == 0
-	sameTickets := n.speaksFor(r, first).name() == n.speaksFor(to, to.Findings[0]).name() &&
-		(isNew || slices.Equal(r.Outdated, to.Outdated) && r.MoreOutdated == to.MoreOutdated && r.Claim.Claim == to.Claim.Claim)
+	samePast := slices.Equal(r.Outdated, to.Outdated) && r.MoreOutdated == to.MoreOutdated &&
+		r.Claim.Claim == to.Claim.Claim
+	sameTickets := n.speaksFor(r, first).name() == n.speaksFor(to, to.Findings[0]).name() && (isNew || samePast)
 	if intoNewer := !isNew && len(to.Sources) == 0; intoNewer || !sameTickets {
 		return false
 	}
