@@ -57,7 +57,9 @@ type SuiteFinding struct {
 	// Hits counts the runs that had it, out of Runs. They include repeats, and begin again if it returns.
 	Hits int `json:"hits"`
 	Runs int `json:"runs"`
-	// HitsTonight counts those of the latest night.
+	// RowHits counts the runs that had any finding of its row.
+	RowHits int `json:"row_hits,omitempty"`
+	// HitsTonight counts the Hits of the latest night.
 	HitsTonight int `json:"hits_tonight"`
 	// RunsSinceHit counts the runs that could have shown its row, since the night of that row's last hit.
 	RunsSinceHit int `json:"runs_since_hit,omitempty"`
@@ -157,7 +159,7 @@ func (f SuiteFinding) Progress() string {
 }
 
 func (f SuiteFinding) stateText() string {
-	seen := fmt.Sprintf("seen in %d of %d runs", f.Hits, f.Runs)
+	seen := fmt.Sprintf("seen in %d of %d runs", max(f.Hits, f.RowHits), f.Runs)
 	absent := "not seen in " + prose.Count(f.RunsSinceHit, "run")
 	if f.NeededRepeats > 0 && f.State != StateNotSeen {
 		absent = fmt.Sprintf("%d of %d clean repeats", f.CleanRepeats, f.NeededRepeats)
@@ -174,7 +176,7 @@ func (f SuiteFinding) stateText() string {
 		return "closed after " + prose.Count(f.CleanRepeats, "clean repeat")
 	case f.State == StateReturned:
 		return seen + " since it returned"
-	case f.State == StateNew, f.HitsTonight == f.Hits:
+	case f.State == StateNew, f.HitsTonight == f.Hits, f.HitsTonight > 0 && f.RowHits > f.Hits:
 		return seen
 	case f.HitsTonight > 0:
 		return fmt.Sprintf("%s, %d of them in the last night", seen, f.HitsTonight)

@@ -285,8 +285,8 @@ func (s *Service) FirstLeader() (node string) {
 	return node
 }
 
-// anyMemberServes reports whether each member is meant to take every call. In some targets, only the leader or the owner
-// of a key does.
+// anyMemberServes reports whether each member is meant to take every call. In some targets, only the leader or the
+// owner of a key does.
 func (s *Service) anyMemberServes() bool { return s.notes.Last == nil || !s.notes.Last.AnyMember }
 
 // isWrite reports whether a call asks for a change.

@@ -160,8 +160,8 @@ func (t threshold) selectFrom(failovers []Failover) Failover {
 	return Failover{}
 }
 
-// worstFailovers returns the failover times of one family or of all, with an endless one for each that a heal or the end
-// of the run cut short. The time of a leader that resumed by itself is known.
+// worstFailovers returns the failover times of one family or of all, with an endless one for each that a heal or the
+// end of the run cut short. The time of a leader that resumed by itself is known.
 func (s *Service) worstFailovers(family string) []interval {
 	samples := s.FailoverSamples()
 	times, bounds, _ := countedSamples(samples, family)
@@ -196,8 +196,8 @@ func (s *Service) certainGaps() []gap {
 	return gaps
 }
 
-// possibleGaps returns the whole times between acknowledged writes, in which clients that fell silent may have missed an
-// outage. Only they can keep a limit.
+// possibleGaps returns the whole times between acknowledged writes, in which clients that fell silent may have missed
+// an outage. Only they can keep a limit.
 func (s *Service) possibleGaps() (gaps []gap) {
 	from, pauses := s.load.from, s.pauses()
 	for _, to := range append(slices.Clone(s.cluster.writes), lastCalled(s.h, s.load.to)) {

@@ -96,6 +96,7 @@ func TestAKnownBugOfALesserSymptomHidesNoClue(t *testing.T) {
 		identified(shows("linear/stale-read")), because(clue, "leader/double-leader", "linear/stale-read"))
 	require.Equal(t, []string{"new leader/double-leader linear/stale-read"}, rows(result))
 	require.Equal(t, reports.CauseClue, result.Findings[0].Cause.Kind)
+	require.Equal(t, "seen in 2 of 2 runs", result.Findings[0].Progress(), "although its first signature showed once")
 	require.Contains(t, result.Findings[0].KnownBug, "Only about linear/stale-read: This matches raft#1")
 }
 

@@ -100,6 +100,7 @@ func (r *Row) absorb(other Row) {
 		r.Sources[i].Signatures = signatures
 	}
 	r.Runs = max(r.Runs, other.Runs)
+	r.Hits = max(r.Hits, other.Hits)
 	r.SeenOn = distinct(r.SeenOn, other.SeenOn)
 	r.Listed = distinct(r.Listed, other.Listed)
 }
@@ -121,6 +122,7 @@ func split[Key comparable](r Row, key func(Finding) Key) (parts Rows) {
 
 	for i := range parts {
 		if len(parts) > 1 {
+			parts[i].Hits = 0
 			parts[i].keepOwnSources()
 		}
 	}

@@ -132,6 +132,10 @@ func (r Row) summary(evidence string) reports.SuiteFinding {
 		Title:  reports.RowTitle(r.Target, r.signatures()),
 		Change: r.Change, Cause: r.clearest().Cause, Report: r.clearest().Path(evidence),
 	}
+	f.RowHits = r.Hits
+	for _, own := range r.Findings {
+		f.RowHits = max(f.RowHits, own.Hits)
+	}
 	if r.State != Settled {
 		f.State = stateNames[r.State]
 	}

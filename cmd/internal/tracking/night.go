@@ -170,6 +170,7 @@ func (n *Night) update(r *Row) {
 		n.report(r, &r.Findings[i])
 	}
 	if !r.OtherJobs {
+		r.Hits += len(fresh)
 		n.count(r, max(runs, len(fresh)), len(fresh) > 0)
 		r.estimate(clean)
 	}
@@ -192,6 +193,7 @@ func (n *Night) reopen(r *Row) {
 	n.noteChange(r)
 	r.Informed = nil
 	r.Runs = 0
+	r.Hits = 0
 	r.ReturnedAt = n.Started
 	for i := range r.Sources {
 		r.Sources[i].forgetCleanRepeats()

@@ -109,6 +109,8 @@ type Row struct {
 	// Runs counts the runs that could have shown it, and RunsSinceHit those since the night of its last hit.
 	Runs         int `json:"runs"`
 	RunsSinceHit int `json:"runs_since_hit"`
+	// Hits counts the runs that have shown any of its findings since it last returned, or was divided.
+	Hits int `json:"hits,omitempty"`
 	// Night is the start of the last night that has looked for it.
 	Night time.Time `json:"night"`
 	// SeenOn has the servers that have shown it.
