@@ -119,8 +119,7 @@ func (s *Service) availabilityOf(member string) MemberAvailability {
 func (s *Service) alone(member string) (parts []gap) {
 	m := s.members[member]
 	explained := periodsWith(s.notes, s.load, func(t history.Impact, at time.Duration) bool {
-		out := slices.Contains(t.Down, member) || slices.Contains(t.Stranded, member)
-		return out || !slices.Contains(s.notes.MembersAt(at), member) || t.CutOff(member, votersAt(s.notes, at))
+		return s.cannotServe(member, t, at)
 	})
 	for _, exit := range s.notes.Exits {
 		if exit.Node == member {
@@ -140,6 +139,12 @@ func (s *Service) alone(member string) (parts []gap) {
 		}
 	}
 	return parts
+}
+
+// cannotServe reports whether faults keep a node from running as a member, or from a majority or the clients.
+func (s *Service) cannotServe(member string, t history.Impact, at time.Duration) bool {
+	out := slices.Contains(t.Down, member) || slices.Contains(t.Stranded, member)
+	return out || !slices.Contains(s.notes.MembersAt(at), member) || t.CutOff(member, votersAt(s.notes, at))
 }
 
 // lostIn returns how much of some periods the clients lost to outages, and a sentence about the longest of them. An

@@ -51,6 +51,14 @@ func (s *Service) failovers(gaps []gap) (all []Failover) {
 			}
 		}
 	}
+	// No limit on the total may hold beside a longer outage, so one that precedes all faults counts with the first.
+	if measured && len(s.faults) > 0 {
+		for _, g := range overlapping(gaps, interval{s.cluster.writes[0] + 1, s.faults[0].Began}) {
+			if g.isOutage && g.length() > downtimes[""][0].length() {
+				downtimes[""][0] = g.interval
+			}
+		}
+	}
 	samples := s.FailoverSamples()
 	for _, name := range slices.Sorted(maps.Keys(faults)) {
 		elected, bounds, handovers := countedSamples(samples, name)

@@ -298,6 +298,25 @@ func TestALeaderThatResumesByItselfDecidesAThreshold(t *testing.T) {
 	}
 }
 
+func TestWhichOutagesExceedALimitOnDowntime(t *testing.T) {
+	pause := []simulatedFault{{"pause", 8000, 12_000, `{"down":["n2"],"paused":["n2"]}`}}
+	for name, c := range map[string]struct {
+		simulation
+		want checking.Verdict
+	}{
+		"one of a single member":     {simulation{serves: out(8000, 12_000, "n2")}, checking.Valid},
+		"one before the first fault": {simulation{serves: out(2000, 6000)}, checking.Invalid},
+		"a slow start":               {simulation{serves: out(0, 4000)}, checking.Valid},
+		"no client tried the others": {
+			simulation{serves: out(8000, 12_000, "n2"), idle: not(out(8000, 12_000, "n1", "n3"))}, checking.Unknown,
+		},
+	} {
+		c.length, c.faults = 20_000, pause
+		r := thresholds{"downtime.max<2s"}.Check(t.Context(), c.history(t))
+		require.Equal(t, c.want, r.Verdict, "%s: %s", name, r.Why)
+	}
+}
+
 func TestAnOutageIsNotTooLittleLoad(t *testing.T) {
 	stall := []simulatedFault{{"slow-disk:stalled", 2000, 18_000, `{"disk":["n1"]}`}}
 	for name, c := range map[string]struct {

@@ -117,8 +117,8 @@ func (t threshold) check(s *Service, failovers []Failover) checking.Result {
 	case exceeded && starved != "" && (t.metric != "failover" || excuse.DelaysElection(h.Notes(), value-t.limit)):
 		return checking.Unknownf("%s is exceeded (%s), but %s", t.text, text, starved).Because(checking.TestedTooLittle)
 	case exceeded && t.metric == "downtime" && t.holdsFor(s, s.certainGaps()):
-		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write; use "+
-			"--load steady or raise --rate", t.text, text).Because(checking.TestedTooLittle)
+		return checking.Unknownf("%s is exceeded (%s), but for part of that time the clients tried no write at a "+
+			"member that could serve; use --load steady or raise --rate", t.text, text).Because(checking.TestedTooLittle)
 	case exceeded:
 		why := fmt.Sprintf("%s is exceeded: %s", t.text, text)
 		return checking.Result{Verdict: checking.Invalid, Why: why, Findings: []checking.Finding{{
@@ -187,13 +187,38 @@ func (t threshold) holdsFor(s *Service, gaps []gap) bool {
 	return downtime.N > 0 && !t.exceeds(t.of(downtime))
 }
 
-// certainGaps returns the cluster's gaps without the time before a client tried. Only they can exceed a limit.
+// certainGaps returns the cluster's gaps without the time before a client tried, and without those in which the clients
+// only tried members that could not serve. Only they can exceed a limit.
 func (s *Service) certainGaps() []gap {
 	gaps := slices.Clone(s.cluster.gaps)
-	for i := range gaps {
-		gaps[i].from = gaps[i].tried
+	for i, g := range gaps {
+		gaps[i].from = g.tried
+		if g.isOutage && s.sparedHealthyMembers(g) {
+			gaps[i].from = g.to
+		}
 	}
 	return gaps
+}
+
+// sparedHealthyMembers reports whether some members ran and reached a majority throughout a gap, but no client waited
+// for one of them.
+func (s *Service) sparedHealthyMembers(g gap) (spared bool) {
+	var all history.Impact
+	for _, f := range s.begunBy(g.to) {
+		if f.Healed > g.tried {
+			all = all.And(f.Impact)
+		}
+	}
+	for member, m := range s.members {
+		if len(m.gaps) == 0 || s.cannotServe(member, all, g.tried) {
+			continue
+		}
+		if len(overlapping(m.outages, g.interval)) > 0 {
+			return false
+		}
+		spared = true
+	}
+	return spared
 }
 
 // possibleGaps returns the whole times between acknowledged writes, in which clients that fell silent may have missed

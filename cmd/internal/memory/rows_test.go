@@ -119,6 +119,9 @@ func TestARowSaysWhatHasChanged(t *testing.T) {
 	require.Regexp(t, changed, change("log/c", shows("log/c")))
 	require.Regexp(t, changed, change("log/c", shows("log/c")), "later nights keep it")
 	require.Contains(t, n.top(), "server-config a.yaml changed")
+
+	n.tickets = []tracking.Ticket{fixed("4f2a9c1", "log/c")}
+	require.Empty(t, change("log/c", shows("log/c")), "no night was without it")
 }
 
 func TestWhichSignaturesShareARow(t *testing.T) {

@@ -54,6 +54,8 @@ func (n *Night) noteChange(r *Row) {
 		case h.Run.Inputs == nil || n.Inputs == nil:
 		case i < 0:
 			r.Change = "No earlier night ran the test case that first showed it."
+		case slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Last.At.Before(n.Inputs[i].Night) }):
+			return // it was declared fixed, but that night had it too
 		case n.Inputs[i].Night.Before(n.Started):
 			r.Change = changeSince(n.Inputs[i], *h.Run)
 			return
