@@ -72,6 +72,7 @@ type Ledger struct {
 	retries []retry                       // see [Ledger.silentRetries]
 	crashes []crash.Crash                 // see [Ledger.CauseOf]
 	current map[string][]history.Call     // see [Ledger.Applied]
+	changes map[string][]Window           // see [Ledger.leaseChanges]
 	excused map[int]*Rule                 // by item
 }
 

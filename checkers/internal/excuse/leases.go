@@ -3,6 +3,7 @@ package excuse
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/sunder-dev/sunder/harness/history"
@@ -184,10 +185,13 @@ func (l *Ledger) renewedByDeposed(r reign, e Expiry) bool {
 	if e.Renewed == 0 { // a grant goes through the log, so every later leader knows of it
 		return false
 	}
-	if !r.survived() || r.handover().From > e.Gone || l.outstayed(r, e.Promise.Sent) {
+	if !r.survived() || r.handover().From > e.Gone {
 		return false
 	}
 	w := l.handoverAt(r, e.Promise.Node)
+	if w.To < e.Promise.Sent || l.outstayed(r, e.Promise.Sent) { // the first rules out most reigns of a long run
+		return false
+	}
 	started := w.From
 	for _, renewal := range e.Renewals {
 		if renewal.Answered < e.Promise.Sent && l.reachedLeader(renewal) {
@@ -262,7 +266,35 @@ func (l *Ledger) isolated(node string, from, to time.Duration) bool {
 // drained returns a time by which the proposals that a node made up to some time were applied or lost. They go the way
 // of clients' writes, so that is soon after the node has acknowledged a later one.
 func (l *Ledger) drained(node string, proposed time.Duration) time.Duration {
-	return after(l.UntilSuccess([]Window{{Node: node, To: proposed}}, changesLease)[0].To, margin)
+	changes := l.leaseChanges()[node]
+	i := sort.Search(len(changes), func(i int) bool { return changes[i].From >= proposed })
+	if i == len(changes) {
+		return history.Never
+	}
+	return after(changes[i].To, margin)
+}
+
+// leaseChanges returns a window for each successful grant and revoke, by its node and also under [AnyNode]. It runs
+// from the start of that call to the earliest end among it and the later ones.
+func (l *Ledger) leaseChanges() map[string][]Window {
+	if l.changes != nil {
+		return l.changes
+	}
+	l.changes = map[string][]Window{}
+	for c := range l.calls {
+		if c.Kind() != history.OK || !changesLease(c) {
+			continue
+		}
+		for _, node := range slices.Compact([]string{c.Node(), AnyNode}) {
+			l.changes[node] = append(l.changes[node], Window{From: c.Begin(), To: c.End()})
+		}
+	}
+	for _, changes := range l.changes {
+		for i := len(changes) - 2; i >= 0; i-- {
+			changes[i].To = min(changes[i].To, changes[i+1].To)
+		}
+	}
+	return l.changes
 }
 
 // due returns the earliest time at which a leader's own timer for a lease can have run out.
