@@ -36,7 +36,7 @@ func TestASuiteNamesItsFindingsAndPrintsOnlyChanges(t *testing.T) {
 	}
 
 	printed := night("first", "--only", "seed 1")
-	require.Regexp(t, `(?s)^1\n.*\nnew: linear/phantom-value in store.*\nmemory/index.html\n`, printed)
+	require.Regexp(t, `(?s)^1\n.*\nopen: Phantom in store\n.*State: new; .*Signatures: linear/phantom-value\n.*\nmemory/index.html\n`, printed)
 	require.NotContains(t, printed, "[1/1]")
 	require.Equal(t, "1\n", night("second", "--only", "seed 1"), "nothing has changed")
 
