@@ -85,7 +85,9 @@ func (v observed) quorum() (answer, bool) {
 	}
 	if removals := impact.Removals(v.notes); len(removals) > 0 {
 		first := removals[0]
-		a.Look, a.From, a.To = true, first.From, min(first.To, v.h.End())
+		a.Look = true
+		a.From = first.From
+		a.To = min(first.To, v.h.End())
 		a.Answer += fmt.Sprintf(" But the cluster itself removed a voter %s, first %s at %s, and then needed a majority of "+
 			"the rest.", prose.Count(len(removals), "time"), first.Node, view.At(first.From))
 	}
